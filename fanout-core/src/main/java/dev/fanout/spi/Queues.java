@@ -174,6 +174,15 @@ public interface Queues {
     List<Behind> behind(Layout.Attachment attachment, int partition);
 
     /**
+     * Reads how far any owner of a queue's partition can have come, also ahead of its cursor.
+     *
+     * @param attachment the queue's attachment
+     * @param partition the partition of its stream
+     * @return the position behind the last record that is due
+     */
+    long horizon(Layout.Attachment attachment, int partition);
+
+    /**
      * Counts what waits.
      *
      * @param instances the instances' numbers

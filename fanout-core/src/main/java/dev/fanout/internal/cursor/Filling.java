@@ -112,6 +112,19 @@ final class Filling {
         return fallen;
     }
 
+    /** Who falls behind, at a position at the latest. */
+    List<Behind> fallenBy(long cursor) {
+        return fallen.values().stream()
+                .map(one -> new Behind(
+                        one.instance(),
+                        Math.min(one.position(), cursor),
+                        one.state(),
+                        one.change(),
+                        one.attempts(),
+                        one.cause()))
+                .toList();
+    }
+
     /** Whose function failed, and with what. */
     Map<Subscriber, Throwable> failures() {
         return failures;

@@ -3,6 +3,7 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.CodecException;
 import dev.fanout.Outcome;
+import dev.fanout.Queue.State;
 import dev.fanout.internal.cursor.SlabPlan.Due;
 import dev.fanout.internal.queue.Subscriber;
 import dev.fanout.internal.queue.Subscriptions;
@@ -36,6 +37,9 @@ import java.util.stream.Collectors;
  * about as far back go together, through one slab of the log. What an instance has got once is in the store's ledger, so that
  * nothing that runs again puts it into a line twice.
  *
+ * <p>Records may be settled ahead of the cursor, and it does not hand those over again. So an instance MUST NOT join while there can be
+ * any, and follows the cursor until then; and one that falls behind MUST do so no further on than the cursor stands.
+ *
  * @param <T> the transaction handle of the store
  */
 final class QueueDelivery<T> implements Delivery<T> {
@@ -51,7 +55,10 @@ final class QueueDelivery<T> implements Delivery<T> {
     private final Stragglers stragglers;
     private final Room room;
     private final LineReports reports;
-    private int memory;
+    private int memory = -1;
+
+    /** No record from here on was settled, by this owner or one before. */
+    private long horizon = Long.MAX_VALUE;
 
     /**
      * Makes the delivery of a queue's partition.
@@ -84,6 +91,7 @@ final class QueueDelivery<T> implements Delivery<T> {
     private boolean refresh() {
         subscriptions.refresh();
         if (memory != ledger.memory()) {
+            horizon = Math.min(horizon, queues.horizon(lines.attachment(), ledger.partition()));
             memory = ledger.memory();
             stragglers.forget();
             room.clear();
@@ -123,6 +131,7 @@ final class QueueDelivery<T> implements Delivery<T> {
     }
 
     private Outcome fanOut(LogRecord record, Filling filling) {
+        horizon = Math.max(horizon, record.position() + 1);
         try {
             for (Subscriber one : subscriptions.wanting(record.event())) {
                 if (stragglers.isWith(one, record.position(), ledger.at().position())) {
@@ -137,8 +146,9 @@ final class QueueDelivery<T> implements Delivery<T> {
 
     private void write(Steps steps, Filling filling) {
         List<Item> last = allButLast(filling.items());
-        Advance step = steps.next()
-                .enqueueing(new Enqueued(last, List.copyOf(filling.fallen().values()), Set.of()));
+        Advance moving = steps.next();
+        Advance step = moving.enqueueing(
+                new Enqueued(last, filling.fallenBy(moving.to().position()), Set.of()));
         ledger.writeOnly(step);
         steps.written(step);
         written(step, filling);
@@ -167,6 +177,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         long now = platform.nanoTime();
         long cursor = ledger.at().position();
         Map<Long, Behind> due = stragglers.due(subscriptions, room, cursor, now).stream()
+                .filter(one -> one.position() < cursor || cursor >= horizon || one.state() != State.CATCHING_UP)
                 .collect(Collectors.toMap(Behind::instance, one -> one));
         Set<Long> gone = stragglers.gone(subscriptions);
         if (due.isEmpty() && gone.isEmpty()) {
@@ -241,7 +252,7 @@ final class QueueDelivery<T> implements Delivery<T> {
             if (behind.containsKey(one.instance()) || one.position() > end) {
                 continue;
             }
-            if (end == cursor) {
+            if (end == cursor && cursor >= horizon) {
                 joined.add(one.instance());
             } else {
                 behind.put(one.instance(), Stragglers.at(one, end, subscriptions));

@@ -92,10 +92,13 @@ final class Round<T> {
             return;
         }
         List<Due> tried = new ArrayList<>();
-        while (refusal == null && owned.getAsBoolean() && shares.hasNext()) {
+        boolean isSettled = true;
+        while (refusal == null && isSettled && owned.getAsBoolean() && shares.hasNext()) {
             List<Due> share = shares.next();
             tried.addAll(share);
             hand(share);
+            // MUST stop where only a part was taken: the next share would raise the gates above the rest
+            isSettled = share.stream().allMatch(plan::isSettled);
         }
         if (refusal != null) {
             // only now: what takes long to fail must not take the others' time too

@@ -241,6 +241,19 @@ public final class PostgresQueues implements Queues {
     }
 
     @Override
+    public long horizon(Attachment attachment, int partition) {
+        return sessions.autocommit("reading how far a queue may be", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("read-horizon"))) {
+                Parameters.of(statement)
+                        .add(attachment.stream())
+                        .add(partition)
+                        .add(EventRows.micros(attachment.delay()));
+                return Answers.of(statement).number();
+            }
+        });
+    }
+
+    @Override
     public Map<Long, Integer> depths(Collection<Long> instances, int atMost) {
         long[] numbers = instances.stream().mapToLong(Long::longValue).toArray();
         return sessions.autocommit("counting what waits", connection -> {

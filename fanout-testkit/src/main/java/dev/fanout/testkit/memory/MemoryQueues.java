@@ -86,15 +86,28 @@ final class MemoryQueues implements Queues {
             return;
         }
         Instant moment = start instanceof Start.Since since ? since.moment() : Instant.MIN;
-        long position = database.log.from(at, 0).stream()
-                .filter(record -> !record.committedAt().isBefore(moment))
-                .mapToLong(LogTable.Row::position)
-                .findFirst()
-                .orElseGet(() -> database.log.head(at));
+        long position = positionSince(at, moment);
         database.queues.fallBehind(
                 attachment.no(),
                 at.partition(),
                 new Behind(row.no(), position, State.CATCHING_UP, row.change(), 0, null));
+    }
+
+    private long positionSince(StreamPartition at, Instant moment) {
+        return database.log.from(at, 0).stream()
+                .filter(record -> !record.committedAt().isBefore(moment))
+                .mapToLong(LogTable.Row::position)
+                .findFirst()
+                .orElseGet(() -> database.log.head(at));
+    }
+
+    @Override
+    public long horizon(Attachment attachment, int partition) {
+        StreamPartition at = new StreamPartition(attachment.stream(), partition);
+        return link.read(() -> attachment.delay().isZero()
+                ? database.log.head(at)
+                : positionSince(
+                        at, database.clock.instant().minus(attachment.delay()).plusNanos(1)));
     }
 
     @Override

@@ -52,4 +52,9 @@ record UnreliableQueues(Queues queues, Connection connection) implements Queues 
     public Map<Long, Integer> depths(Collection<Long> instances, int atMost) {
         return connection.read(() -> queues.depths(instances, atMost));
     }
+
+    @Override
+    public long horizon(Layout.Attachment attachment, int partition) {
+        return connection.read(() -> queues.horizon(attachment, partition));
+    }
 }

@@ -120,6 +120,11 @@ class LateInstancesTest extends ThreadedScene {
         }
 
         @Override
+        public long horizon(Attachment attachment, int partition) {
+            return queues.horizon(attachment, partition);
+        }
+
+        @Override
         public Map<Long, Integer> depths(Collection<Long> instances, int atMost) {
             return queues.depths(instances, atMost);
         }
