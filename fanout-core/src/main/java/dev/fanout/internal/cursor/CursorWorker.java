@@ -69,6 +69,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
     private final Sieve sieve;
     private final Delivery<T> delivery;
     private final Ledger<T> ledger;
+    private final Reading reading;
     private final Outlook outlook;
     private final Replay<T> replay;
     private final Held held;
@@ -83,7 +84,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
     private final Slabs slabs;
     private final Doubt doubt;
     private final AtomicBoolean asked = new AtomicBoolean(true);
-    private volatile boolean trusting = true;
+
     private volatile @Nullable Pause sleep;
 
     private boolean over;
@@ -141,12 +142,9 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
         this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.held = new Held(drive.health(), settings, backoff);
         this.pace = new Pace(settings.slabRecords(), settings.slabBytes(), FIRST_SLAB);
-        this.outlook = new Outlook(
-                new Reading(partition, attachment, sources, slabs),
-                settings,
-                pace,
-                platform,
-                drive.spec().concurrency());
+        this.reading = new Reading(partition, attachment, sources, slabs);
+        this.outlook =
+                new Outlook(reading, settings, pace, platform, drive.spec().concurrency());
     }
 
     @Override
@@ -208,7 +206,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
      * @param told whether somebody calls {@link #doubt()} when there is reason to
      */
     public void trust(boolean told) {
-        trusting = told;
+        reading.trust(told);
     }
 
     @Override
@@ -224,12 +222,13 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
         if (!left.isZero()) {
             return Next.idleFor(left);
         }
-        if (doubt.isRaised()) {
-            forget();
-        } else if (!trusting) {
-            ledger.reload();
-        }
         try {
+            if (!reading.isTrusted() && !ledger.isAsStored()) {
+                doubt();
+            }
+            if (doubt.isRaised()) {
+                forget();
+            }
             Pause turn = replaying;
             if ((turn == null || !turn.left(platform.nanoTime()).isZero()) && asked.getAndSet(false)) {
                 return replay();
@@ -308,7 +307,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
 
     private Next examine() throws Exception {
         held.passed(ledger.at().position(), ledger.ahead());
-        Outlook.View view = outlook.from(ledger, held, trusting && drive.isProjection());
+        Outlook.View view = outlook.from(ledger, held);
         if (view.records().isEmpty()) {
             lastWasFull = false;
             return view.dueIn().map(this::sleepUntilDue).orElse(Next.ON_SIGNAL);
@@ -362,9 +361,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
 
     /** The entities to set aside, settled as parked. */
     private List<Poison> poison(SlabPlan plan, Round<T> round, long begun) {
-        boolean alone = !round.hasSucceeded()
-                && held.entities().size() <= 1
-                && plan.due().stream().map(Due::entityNo).distinct().count() <= 1;
+        boolean alone = !round.hasSucceeded() && outlook.isTooQuiet(plan, held);
         boolean cramped = !round.hasSucceeded() && outlook.isFull(ledger);
         List<Poison> poison = held.takePoison(begun, platform.nanoTime(), alone, cramped);
         poison.forEach(one -> plan.park(one.record().entityNo()));

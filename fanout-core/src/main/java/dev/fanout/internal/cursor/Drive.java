@@ -30,11 +30,6 @@ public record Drive<T>(
         @Nullable Lines lines,
         int incarnation) {
 
-    /** Whether it calls user code with events, and not only passes them on. */
-    boolean isProjection() {
-        return lines == null && routing == null;
-    }
-
     boolean latestOnly() {
         return spec.isLatestOnly();
     }

@@ -97,10 +97,14 @@ final class Examination {
     /** A filter that fails is a failure of the event: its entity is held like any other that fails. */
     private List<LogRecord> sift(List<LogRecord> records) {
         Sieve.Sifted sifted = sieve.sift(records, settled, still);
+        Map<Long, Gate> gates = sifted.failures().isEmpty() ? Map.of() : gatesOf(sifted.examined());
         for (Sieve.Failed one : sifted.failures()) {
             still.add(one.record().entityNo());
-            held.failed(one.record(), one.refusal(), platform.nanoTime());
-            refusal = one.refusal();
+            // one that is parked is known to be broken, and says nothing of the child
+            if (!gates.getOrDefault(one.record().entityNo(), Gate.OPEN).parked()) {
+                held.failed(one.record(), one.refusal(), platform.nanoTime());
+                refusal = one.refusal();
+            }
         }
         return sifted.examined();
     }

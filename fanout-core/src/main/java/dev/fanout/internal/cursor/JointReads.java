@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
-import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Log;
 import dev.fanout.spi.StreamPartition;
-import java.util.List;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,10 +16,10 @@ final class JointReads {
 
     private final Map<Place, Reading> reading = new ConcurrentHashMap<>();
 
-    private record Place(StreamPartition partition, long position) {}
+    private record Place(StreamPartition partition, long position, Duration delay) {}
 
     /** A read that is on its way, and how often its partition had grown when it began. */
-    private record Reading(long growths, CompletableFuture<List<LogRecord>> answer) {}
+    private record Reading(long growths, CompletableFuture<Log.Slab> answer) {}
 
     /**
      * Reads, or waits for who does.
@@ -27,29 +27,34 @@ final class JointReads {
      * @param at of which partition
      * @param from the first position
      * @param limit how many of another's records at the most
+     * @param delay how old they must be
      * @param growths how often the partition has grown
      * @param log reads from the log
      * @return the records; empty if another's answer has none, and is from before the last growth: nobody tells of that again, so whoever
      *     heard of it MUST ask once more
      */
-    Optional<List<LogRecord>> read(
-            StreamPartition at, long from, int limit, long growths, Supplier<List<LogRecord>> log) {
-        Place place = new Place(at, from);
+    Optional<Log.Slab> read(
+            StreamPartition at, long from, int limit, Duration delay, long growths, Supplier<Log.Slab> log) {
+        Place place = new Place(at, from, delay);
         Reading mine = new Reading(growths, new CompletableFuture<>());
         Reading others = reading.putIfAbsent(place, mine);
         if (others == null) {
             return Optional.of(read(place, mine, log));
         }
-        List<LogRecord> joined = joined(others.answer());
-        return joined.isEmpty() && others.growths() < growths
-                ? Optional.empty()
-                : Optional.of(joined.subList(0, Math.min(limit, joined.size())));
+        Log.Slab joined = joined(others.answer());
+        if (joined.records().isEmpty() && others.growths() < growths) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                joined.records().size() <= limit
+                        ? joined
+                        : new Log.Slab(joined.records().subList(0, limit), Optional.empty()));
     }
 
     /** It is over before the others hear of it, so that whoever is not content begins another. */
-    private List<LogRecord> read(Place place, Reading mine, Supplier<List<LogRecord>> log) {
+    private Log.Slab read(Place place, Reading mine, Supplier<Log.Slab> log) {
         try {
-            List<LogRecord> records = log.get();
+            Log.Slab records = log.get();
             reading.remove(place);
             mine.answer().complete(records);
             return records;
@@ -60,7 +65,7 @@ final class JointReads {
         }
     }
 
-    private static List<LogRecord> joined(CompletableFuture<List<LogRecord>> others) {
+    private static Log.Slab joined(CompletableFuture<Log.Slab> others) {
         try {
             return others.join();
         } catch (CompletionException failed) {

@@ -182,8 +182,17 @@ final class Ledger<T> {
         gates.rest(cursors);
     }
 
-    /** Reads cursor and gates again at the next step. */
-    void reload() {
+    /** Reads the cursor again, and gates when they are needed. Returns whether the store still has all that was written. */
+    boolean isAsStored() {
+        Cursor remembered = at;
+        Cursor stored = cursors.cursor(attachment, partition);
+        reload();
+        at = stored;
+        position = stored.position();
+        return remembered == null || remembered.equals(stored);
+    }
+
+    private void reload() {
         memory++;
         at = null;
         gates.clear();

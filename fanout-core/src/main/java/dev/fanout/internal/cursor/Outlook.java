@@ -33,6 +33,9 @@ final class Outlook {
     /** What takes longer besides was a database that stood still, and is no measure for the next step. */
     private static final long STALLED = Duration.ofSeconds(1).toNanos();
 
+    /** So few that fail may all be broken. More are taken for an outage. */
+    private static final int FEW = 8;
+
     private final Reading reading;
     private final Settings settings;
     private final Pace pace;
@@ -86,12 +89,11 @@ final class Outlook {
      *
      * @param ledger where the cursor stands
      * @param held the entities that are held
-     * @param mayOvertake whether what it remembers of the store is sure enough to settle much ahead of it
      */
-    View from(Ledger<?> ledger, Held held, boolean mayOvertake) {
+    View from(Ledger<?> ledger, Held held) {
         long position = ledger.at().position();
-        boolean mayLookFar = mayOvertake && position >= narrowUntil;
-        hasTurns = mayLookFar && hasTenants && isSlow;
+        boolean mayLookFar = !reading.isPaged() && position >= narrowUntil;
+        hasTurns = mayLookFar && reading.isTrusted() && hasTenants && isSlow;
         looksFar = hasTurns;
         View view = hasTurns ? shared(position, ledger) : slab(position);
         isBlocked = mayLookFar && Bypass.isNeeded(view.records(), held.entities(), ledger.ahead());
@@ -115,6 +117,13 @@ final class Outlook {
     /** Whether held entities are all that there is before the cursor, and nobody else may pass them any more. */
     boolean isFull(Ledger<?> ledger) {
         return isBlocked && bypass.isFull(ledger.ahead());
+    }
+
+    /** Whether there is too little to deliver to tell broken events from an outage. Behind a page nobody can be found to tell. */
+    boolean isTooQuiet(SlabPlan plan, Held held) {
+        int few = reading.isPaged() ? FEW : 1;
+        return held.entities().size() <= few
+                && plan.due().stream().map(Due::entityNo).distinct().count() <= few;
     }
 
     private View slab(long position) {
@@ -228,5 +237,6 @@ final class Outlook {
         known = List.of();
         overtaking.forget();
         bypass.forget();
+        reading.forget();
     }
 }

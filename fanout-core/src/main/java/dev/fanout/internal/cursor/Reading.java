@@ -2,21 +2,25 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.internal.step.Aside;
+import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where a cursor's records come from: from this node's memory, which asks the log.
  *
- * <p>A delay child asks the log itself, since only the database's clock knows what is due. It asks once, and then not before
- * the first record that was not due is: nothing behind that one can be.
+ * <p>Only the database's clock knows what is due for a delay child. It is asked once, with the log or for records that are in
+ * memory, and then not before the first record that was not due is: nothing behind that one can be.
  */
 final class Reading {
 
@@ -25,39 +29,124 @@ final class Reading {
     private final Log log;
     private final Slabs slabs;
     private final Repeats repeats;
+    private final Supplier<Instant> clock;
+    private final boolean isPaged;
+    private volatile boolean isTrusted = true;
+    private @Nullable LogRecord lastOfSlab;
+    private @Nullable LogRecord furthest;
 
     Reading(StreamPartition partition, Attachment attachment, Sources<?> sources, Slabs slabs) {
         this.partition = partition;
         this.delay = attachment.delay();
         this.log = sources.log();
         this.slabs = slabs;
+        this.clock = sources.clock();
+        this.isPaged = sources.isPaged();
         this.repeats = new Repeats(sources.cursors(), attachment, partition.partition());
+    }
+
+    /** Says whether a crash of the server would be told, so that what is in memory can be believed until then. */
+    void trust(boolean told) {
+        isTrusted = told;
+    }
+
+    boolean isTrusted() {
+        return isTrusted;
+    }
+
+    /** Whether nothing can be read behind the cursor's slab. */
+    boolean isPaged() {
+        return isPaged;
     }
 
     /** Reads at most {@code limit} records and so many bytes from a position on, up to the first hole behind the first of them. */
     Log.Slab read(long position, int limit, int bytes) {
-        Log.Slab read = published(position, limit, bytes);
-        return new Log.Slab(repeats.mark(read.records()), read.dueIn());
+        Log.Slab slab = marked(shared(position, limit, bytes));
+        lastOfSlab = isTrusted ? null : last(slab);
+        return slab;
     }
 
     /** Reads on behind what was read. Nothing where a record is missing: only the cursor counts what is gone, when it comes there. */
     Log.Slab readOn(long position, int limit, int bytes) {
-        Log.Slab next = read(position, limit, bytes);
+        Log.Slab next = marked(isTrusted ? shared(position, limit, bytes) : confirmed(position, limit, bytes));
         boolean isGone = !next.records().isEmpty() && next.records().get(0).position() > position;
         return isGone ? new Log.Slab(List.of(), Optional.empty()) : next;
     }
 
-    private Log.Slab published(long position, int limit, int bytes) {
-        if (!delay.isZero()) {
-            Log.Slab read = log.read(partition, position, limit, bytes, delay);
-            return new Log.Slab(Slabs.dense(read.records()), read.dueIn());
+    private Log.Slab marked(Log.Slab slab) {
+        return new Log.Slab(repeats.mark(Slabs.dense(slab.records())), slab.dueIn());
+    }
+
+    /**
+     * MUST find what was seen before still there: after a crash that nobody told of, other events may have those positions, and later
+     * ones of their entities would overtake them.
+     */
+    private Log.Slab confirmed(long position, int limit, int bytes) {
+        Log.Slab next = stored(position, limit, bytes);
+        confirm(lastOfSlab);
+        confirm(furthest);
+        LogRecord last = last(next);
+        if (last != null && (furthest == null || last.position() > furthest.position())) {
+            furthest = last;
         }
-        List<LogRecord> records = slabs.read(
-                partition,
-                position,
-                limit,
-                () -> log.read(partition, position, limit, bytes, Duration.ZERO).records());
-        return new Log.Slab(Slabs.dense(records), Optional.empty());
+        return next;
+    }
+
+    private void confirm(@Nullable LogRecord seen) {
+        if (seen == null) {
+            return;
+        }
+        LogRecord there = last(log.read(partition, seen.position(), 1, 1, Duration.ZERO));
+        if (there == null
+                || !there.event().id().equals(seen.event().id())
+                || !there.committedAt().equals(seen.committedAt())) {
+            throw new ForgottenException("the log no longer holds what was read at position " + seen.position());
+        }
+    }
+
+    private static @Nullable LogRecord last(Log.Slab slab) {
+        return slab.records().isEmpty()
+                ? null
+                : slab.records().get(slab.records().size() - 1);
+    }
+
+    /** Forgets what it has seen. */
+    void forget() {
+        furthest = null;
+    }
+
+    private Log.Slab shared(long position, int limit, int bytes) {
+        if (!delay.isZero()) {
+            return isTrusted ? due(position, limit, bytes) : stored(position, limit, bytes);
+        }
+        return new Log.Slab(
+                slabs.read(
+                        partition,
+                        position,
+                        limit,
+                        () -> stored(position, limit, bytes).records()),
+                Optional.empty());
+    }
+
+    private Log.Slab due(long position, int limit, int bytes) {
+        List<LogRecord> known = slabs.known(partition, position, limit);
+        if (known.isEmpty()) {
+            return slabs.readDue(partition, position, limit, delay, () -> stored(position, limit, bytes));
+        }
+        Instant published = clock.get().minus(delay);
+        List<LogRecord> due = known.stream()
+                .takeWhile(one -> !one.committedAt().isAfter(published))
+                .toList();
+        return new Log.Slab(
+                due,
+                known.stream()
+                        .skip(due.size())
+                        .findFirst()
+                        .map(next -> Duration.between(published, next.committedAt())));
+    }
+
+    private Log.Slab stored(long position, int limit, int bytes) {
+        return log.read(partition, position, limit, bytes, delay);
     }
 
     /** Has records read into this node's memory, on another thread. If that fails, so will whoever wants them, and say so. */
@@ -68,8 +157,7 @@ final class Reading {
                     () -> slabs.readAhead(
                             partition,
                             position,
-                            () -> log.read(partition, position, limit, bytes, Duration.ZERO)
-                                    .records()));
+                            () -> stored(position, limit, bytes).records()));
         }
     }
 }

@@ -2,8 +2,10 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.Settings;
+import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -206,47 +208,54 @@ public final class Slabs {
     private List<LogRecord> read(
             StreamPartition at, long from, int limit, boolean ahead, Supplier<List<LogRecord>> log) {
         while (true) {
-            List<LogRecord> known = read(at, from, limit);
+            List<LogRecord> known = known(at, from, limit);
             if (!known.isEmpty() || awaits(at, from)) {
                 return known;
             }
-            Optional<List<LogRecord>> answer =
-                    reading.read(at, from, limit, growths(at), () -> readLog(at, from, ahead, log));
+            Supplier<Log.Slab> slab = () -> new Log.Slab(log.get(), Optional.empty());
+            Optional<Log.Slab> answer =
+                    reading.read(at, from, limit, Duration.ZERO, growths(at), () -> readLog(at, from, ahead, slab));
             if (answer.isPresent()) {
-                return answer.get();
+                return answer.get().records();
             }
         }
+    }
+
+    /** Reads from the log what is due, through one reader for all of the same delay, and keeps it for all others. */
+    Log.Slab readDue(StreamPartition at, long from, int limit, Duration delay, Supplier<Log.Slab> log) {
+        return reading.read(at, from, limit, delay, growths(at), () -> readLog(at, from, false, log))
+                .orElseGet(log);
     }
 
     private synchronized long growths(StreamPartition at) {
         return partition(at).growths;
     }
 
-    private List<LogRecord> readLog(StreamPartition at, long from, boolean ahead, Supplier<List<LogRecord>> log) {
+    private Log.Slab readLog(StreamPartition at, long from, boolean ahead, Supplier<Log.Slab> log) {
         long growths;
         long asOf;
         synchronized (this) {
             growths = partition(at).growths;
             asOf = clearings;
         }
-        List<LogRecord> records = log.get();
+        Log.Slab read = log.get();
         synchronized (this) {
             if (asOf != clearings) {
                 // maybe that is what was to be forgotten
-                return records;
+                return read;
             }
             Partition partition = partition(at);
-            if (records.isEmpty()) {
-                if (partition.growths == growths) {
+            if (read.records().isEmpty()) {
+                if (partition.growths == growths && read.dueIn().isEmpty()) {
                     partition.tail = from;
                     partition.tailAsOf = growths;
                 }
             } else if (ahead || readersOf(at) > 1) {
                 // what only one cursor reads it reads once
-                keep(at, records);
+                keep(at, read.records());
             }
         }
-        return records;
+        return read;
     }
 
     /** How many cursors read here. */
@@ -308,8 +317,8 @@ public final class Slabs {
         return records;
     }
 
-    /** Joins slabs that follow each other: what is published comes in small ones. */
-    private synchronized List<LogRecord> read(StreamPartition at, long from, int limit) {
+    /** What is here from a position on. Joins slabs that follow each other: what is published comes in small ones. */
+    synchronized List<LogRecord> known(StreamPartition at, long from, int limit) {
         Partition partition = partition(at);
         List<LogRecord> found = new ArrayList<>();
         long next = from;

@@ -6,6 +6,8 @@ import dev.fanout.spi.Log;
 import dev.fanout.spi.Parked;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Store;
+import java.time.Instant;
+import java.util.function.Supplier;
 
 /**
  * Where a cursor reads records and writes its steps.
@@ -14,9 +16,12 @@ import dev.fanout.spi.Store;
  * @param cursors its place in them, and the gates
  * @param parked what is set aside
  * @param queues the instances of queues, and what is in their lines
+ * @param clock reads the database's clock
+ * @param isPaged whether the log must be read in order, so that nobody can look behind the cursor's slab
  * @param <T> the transaction handle of the store
  */
-public record Sources<T>(Log log, Cursors<T> cursors, Parked parked, Queues queues) {
+public record Sources<T>(
+        Log log, Cursors<T> cursors, Parked parked, Queues queues, Supplier<Instant> clock, boolean isPaged) {
 
     /**
      * Returns the published streams of a store, with the cursors as they are stored.
@@ -26,6 +31,18 @@ public record Sources<T>(Log log, Cursors<T> cursors, Parked parked, Queues queu
      * @return its sources
      */
     public static <T> Sources<T> of(Store<T> store) {
-        return new Sources<>(store.log(), store.cursors(), store.parked(), store.queues());
+        return new Sources<>(
+                store.log(), store.cursors(), store.parked(), store.queues(), store.retention()::now, false);
+    }
+
+    /**
+     * Returns the same with something else in the place of the log, which is read page by page.
+     *
+     * @param pages the records
+     * @param places the cursor's place in them, and the gates
+     * @return other sources
+     */
+    public Sources<T> paged(Log pages, Cursors<T> places) {
+        return new Sources<>(pages, places, parked, queues, clock, true);
     }
 }

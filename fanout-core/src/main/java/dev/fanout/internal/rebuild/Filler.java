@@ -95,7 +95,7 @@ public final class Filler<T> {
                 lease,
                 part.attachment(),
                 part.partition(),
-                new Sources<>(reader, cursors, store.parked(), store.queues()),
+                Sources.of(store).paged(reader, cursors),
                 drive,
                 surroundings.with(slabs, hasty(surroundings.settings())),
                 () -> {});

@@ -44,7 +44,7 @@ final class FollowingWorker implements Worker {
                 part.lease(),
                 part.attachment(),
                 part.partition(),
-                new Sources<>(log, store.cursors(), store.parked(), store.queues()),
+                Sources.of(store).paged(log, store.cursors()),
                 drive,
                 surroundings.with(slabs, surroundings.settings()),
                 () -> {});

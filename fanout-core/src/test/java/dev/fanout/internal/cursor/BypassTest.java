@@ -29,7 +29,10 @@ class BypassTest {
     private final ListedStore store = new ListedStore(new TestPlatform());
     private final Bypass bypass = new Bypass(
             new Reading(
-                    AT, SEARCH, new Sources<>(store.log, store.cursors(), store.parked(), null), new Slabs(settings)),
+                    AT,
+                    SEARCH,
+                    new Sources<>(store.log, store.cursors(), store.parked(), null, null, false),
+                    new Slabs(settings)),
             settings);
 
     /** Appends an event of each entity, named by a digit; a dash is a record that is gone. */

@@ -289,7 +289,7 @@ class CursorWorkerTest {
                 LEASE,
                 new Attachment(1, "search", 1, "e", false, delay),
                 AT,
-                new Sources<>(store.log(), store.cursors(), store.parked(), null),
+                new Sources<>(store.log(), store.cursors(), store.parked(), null, null, false),
                 new Drive<>(
                         ChildSpec.<Object>named("search").of("assets").projection(projection),
                         Passing.ALL,

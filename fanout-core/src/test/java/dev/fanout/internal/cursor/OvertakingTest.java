@@ -34,7 +34,7 @@ class OvertakingTest {
     private final ListedLog log = store.log;
     private final Slabs slabs = new Slabs(settings);
     private final Overtaking overtaking = new Overtaking(
-            new Reading(AT, SEARCH, new Sources<>(log, store.cursors(), store.parked(), null), slabs),
+            new Reading(AT, SEARCH, new Sources<>(log, store.cursors(), store.parked(), null, null, false), slabs),
             settings,
             platform);
 

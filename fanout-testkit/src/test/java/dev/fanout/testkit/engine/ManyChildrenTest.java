@@ -9,15 +9,19 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
+import dev.fanout.spi.Log;
 import dev.fanout.spi.Store;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
+import dev.fanout.testkit.memory.SteppingClock;
 import dev.fanout.testkit.spi.ReadingStore;
 import dev.fanout.testkit.spi.VirtualPlatform;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -47,20 +51,31 @@ class ManyChildrenTest {
                 .isLessThanOrEqualTo(3 * new Run(1, seed).reads().get(0));
     }
 
+    @Test
+    void a_hundred_delay_children_are_served_by_the_slabs_that_one_reads() {
+        Run run = new Run(100, 1);
+        run.delay = Duration.ofSeconds(5);
+        run.reads();
+        assertThat(run.recordsRead).isBetween(EVENTS, 2 * EVENTS);
+    }
+
     /** One engine in virtual time, on a log that holds events already. */
     private static final class Run {
 
-        private final MemoryDatabase database = MemoryDatabase.create();
+        private final MemoryDatabase database;
         private final VirtualPlatform time;
         private final int children;
         private final Appended last;
         private int reads;
+        private int recordsRead;
+        private Duration delay = Duration.ZERO;
         private int delivered;
         private int losesConnectionAfter = -1;
 
         Run(int children, long seed) {
             this.children = children;
             this.time = VirtualPlatform.seeded(seed);
+            this.database = MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.EPOCH));
             try (Fanout<MemoryTransaction> nobody =
                     builder(database.connect(time.another())).build()) {
                 nobody.start();
@@ -75,12 +90,14 @@ class ManyChildrenTest {
             FanoutBuilder<MemoryTransaction> builder =
                     builder(new ReadingStore<>(store, (log, partition, from, limit, bytes, delay) -> {
                         reads++;
-                        return log.read(partition, from, limit, bytes, delay);
+                        Log.Slab slab = log.read(partition, from, limit, bytes, delay);
+                        recordsRead += slab.records().size();
+                        return slab;
                     }));
             IntStream.range(0, children)
                     .forEach(i -> builder.child(
                             "child-" + i,
-                            c -> c.of("assets").fromBeginning().projection(event -> {
+                            c -> c.of("assets").fromBeginning().delay(delay).projection(event -> {
                                 if (++delivered == losesConnectionAfter) {
                                     store.reconnect();
                                 }

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Appended;
+import dev.fanout.Applied;
+import dev.fanout.ChildSpec;
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.Outcome;
+import dev.fanout.Rebuild;
+import dev.fanout.Settings;
+import dev.fanout.spi.Appends;
+import dev.fanout.spi.Cursors;
+import dev.fanout.spi.Wakes;
+import dev.fanout.spi.Wakes.Hearer;
+import dev.fanout.testkit.memory.MemoryDatabase;
+import dev.fanout.testkit.memory.MemoryStore;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import dev.fanout.testkit.spi.ForwardingStore;
+import dev.fanout.testkit.spi.VirtualPlatform;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+
+/** Two broken entities fill a slab. Whatever the child is, others pass them, and so they are found to be at fault. */
+class BrokenSlabTest {
+
+    private static final int SLAB = 8;
+
+    private final VirtualPlatform time = VirtualPlatform.seeded(42);
+    private final MemoryDatabase database = MemoryDatabase.create();
+    private final List<Wakes.Hearer> hearers = new ArrayList<>();
+    private Fanout<MemoryTransaction> fanout;
+
+    private void start(UnaryOperator<ChildSpec<MemoryTransaction>> kind) {
+        fanout = Fanout.builder(new Overheard(database.connect(time)))
+                .settings(Settings.defaults().slabRecords(SLAB))
+                .stream("assets", s -> s.entities("asset"))
+                .stream("copies", s -> s)
+                .child("child", c -> kind.apply(c.of("assets").filter("picky")))
+                .filter("picky", BrokenSlabTest::passes)
+                .build();
+        fanout.start();
+        time.pass(Duration.ofSeconds(3));
+    }
+
+    private static boolean passes(Event event) {
+        if (event.entity().id().startsWith("broken")) {
+            throw new IllegalStateException("can't say");
+        }
+        return true;
+    }
+
+    @Test
+    void others_pass_at_a_child_stream() {
+        start(child -> child.stream("copies"));
+        assertOthersPass();
+    }
+
+    @Test
+    void others_pass_at_a_queue() {
+        start(ChildSpec::queue);
+        assertOthersPass();
+    }
+
+    @Test
+    void others_pass_on_a_node_that_does_not_listen() {
+        start(child -> child.projection(event -> Outcome.applied()));
+        hearers.forEach(Wakes.Hearer::disconnected);
+        assertOthersPass();
+    }
+
+    @Test
+    void a_rebuild_that_has_nothing_else_before_it_parks_both_and_ends() {
+        Shelf shelf = new Shelf();
+        start(child -> child.selfGated(shelf));
+        List.of("good", "bad-0", "bad-1").forEach(id -> FailingScene.appendTo(fanout, id));
+        time.pass(Duration.ofSeconds(2));
+        shelf.answer(event -> event.entity().id().equals("good")
+                ? Outcome.applied()
+                : Outcome.failed(new IllegalStateException("bad")));
+
+        fanout.rebuilds().start("child");
+        time.pass(Settings.defaults().undecidedFor().plusMinutes(2));
+
+        Rebuild end = fanout.rebuilds()
+                .await("child", Duration.ofSeconds(1), progress -> {})
+                .orElseThrow();
+        assertThat(end.state()).isEqualTo(Rebuild.State.DONE);
+        assertThat(end.parked()).isEqualTo(2);
+    }
+
+    private void assertOthersPass() {
+        for (int i = 0; i < 5 * SLAB; i++) {
+            FailingScene.appendTo(fanout, "broken-" + i % 2);
+        }
+        Appended good = FailingScene.appendTo(fanout, "good");
+
+        assertThat(fanout.awaitApplied("child", good, Duration.ofSeconds(5))).isEqualTo(Applied.APPLIED);
+        time.pass(Duration.ofMinutes(1));
+        assertThat(fanout.children().parked("child")).hasSize(2);
+        assertThat(fanout.status().isDrained()).isTrue();
+    }
+
+    /** Lets the test tell the node that it has lost its listener. */
+    private final class Overheard extends ForwardingStore<MemoryTransaction> implements Wakes {
+
+        private final MemoryStore store;
+
+        Overheard(MemoryStore store) {
+            super(store);
+            this.store = store;
+        }
+
+        @Override
+        public Appends<MemoryTransaction> appends() {
+            return store.appends();
+        }
+
+        @Override
+        public Cursors<MemoryTransaction> cursors() {
+            return store.cursors();
+        }
+
+        @Override
+        public Wakes wakes() {
+            return this;
+        }
+
+        @Override
+        public void listen(Hearer hearer) {
+            hearers.add(hearer);
+            store.wakes().listen(hearer);
+        }
+
+        @Override
+        public void stop() {
+            store.wakes().stop();
+        }
+
+        @Override
+        public boolean hold(int lane) {
+            return store.wakes().hold(lane);
+        }
+
+        @Override
+        public OptionalLong letGo(int lane) {
+            return store.wakes().letGo(lane);
+        }
+    }
+}
