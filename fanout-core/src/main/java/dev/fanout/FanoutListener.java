@@ -78,8 +78,8 @@ public interface FanoutListener {
     default void parked(String child, int partition, Event event, String cause) {}
 
     /**
-     * The function of a queue's instance failed for an event. The instance gets nothing more until it has been tried again; others
-     * do.
+     * The function of a queue's instance failed for an event. The instance gets nothing more of that entity until it has been
+     * tried again.
      *
      * @param queue which queue
      * @param tenant whose instance
@@ -90,8 +90,8 @@ public interface FanoutListener {
     default void instanceFailed(String queue, String tenant, String instance, int attempts, Throwable cause) {}
 
     /**
-     * The function of a queue's instance went on failing: the instance was set aside, durably, and gets what it misses once it is
-     * registered again.
+     * The function of a queue's instance went on failing for an entity, which is parked for that instance, durably: see
+     * {@link Queue#parked(String, String)}.
      *
      * @param queue which queue
      * @param tenant whose instance

@@ -33,9 +33,9 @@ public interface Queue {
         CATCHING_UP,
         /** Nothing: as many items wait as may. It catches up when half of them are gone. */
         SATURATED,
-        /** Nothing: its function failed for an event, and is tried again after a while. */
+        /** Nothing of entities for which its function fails, until it succeeds; nothing at all while it fails for all. */
         FAILING,
-        /** Nothing: its function went on failing. It catches up when it is registered again. */
+        /** Nothing of entities for which its function went on failing: see {@link Queue#parked(String, String)}. */
         PARKED
     }
 
@@ -45,9 +45,11 @@ public interface Queue {
      * @param spec its description
      * @param state what it gets now; of several partitions that differ, the last of these states
      * @param cause what its function failed with; null where it does not fail
+     * @param lost how many records the stream removed before it had caught up with them, whether or not it wanted them
+     * @param discarded how many parked events were given up
      */
     record Instance(
-            InstanceSpec spec, State state, @Nullable String cause) {}
+            InstanceSpec spec, State state, @Nullable String cause, long lost, long discarded) {}
 
     /** An event that waited for an instance, in a consumer's hands. */
     interface Item {
@@ -143,8 +145,7 @@ public interface Queue {
 
     /**
      * Registers an instance, or changes it if it is there. It is stored, and holds for all that is published from then on,
-     * whichever node runs the queue. Where it starts counts the first time only; an instance that was set aside because its
-     * function failed goes on where it stood.
+     * whichever node runs the queue. Where it starts counts the first time only.
      *
      * @param instance its description
      * @return whether it is new
@@ -202,6 +203,25 @@ public interface Queue {
      */
     default List<Instance> instances(int limit) {
         return instances(EntityRef.DEFAULT_TENANT, limit);
+    }
+
+    /**
+     * Returns the entities that are parked for an instance. The database is not asked yet.
+     *
+     * @param tenant whose instance
+     * @param instance which one
+     * @return access to them
+     */
+    ParkedEntities parked(String tenant, String instance);
+
+    /**
+     * Returns the entities that are parked for an instance of the default tenant, as {@link #parked(String, String)} does.
+     *
+     * @param instance which one
+     * @return access to them
+     */
+    default ParkedEntities parked(String instance) {
+        return parked(EntityRef.DEFAULT_TENANT, instance);
     }
 
     /**

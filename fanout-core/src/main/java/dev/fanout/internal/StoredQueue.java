@@ -7,11 +7,14 @@ import dev.fanout.Consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.InstanceSpec;
+import dev.fanout.ParkedEntities;
+import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.consumer.Desk;
 import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Queues.Registration;
 import dev.fanout.spi.Store;
@@ -92,6 +95,51 @@ public final class StoredQueue implements Queue {
             requireKnown();
         }
         return found;
+    }
+
+    @Override
+    public ParkedEntities parked(String tenant, String instance) {
+        return new ParkedOf(named(tenant, instance));
+    }
+
+    private final class ParkedOf implements ParkedEntities {
+
+        private final InstanceSpec instance;
+
+        ParkedOf(InstanceSpec instance) {
+            this.instance = instance;
+        }
+
+        @Override
+        public List<ParkedEntity> list(int limit) {
+            List<ParkedEntity> parked =
+                    queues().blocks().parked(name, instance.tenant(), instance.id(), checkLimit(limit));
+            checkKnown(parked);
+            return parked;
+        }
+
+        @Override
+        public long requeue() {
+            return unpark(Optional.empty(), Wish.REQUEUE);
+        }
+
+        @Override
+        public boolean requeue(EntityRef entity) {
+            return unpark(Optional.of(Objects.requireNonNull(entity, "entity")), Wish.REQUEUE) > 0;
+        }
+
+        @Override
+        public boolean discard(EntityRef entity) {
+            return unpark(Optional.of(Objects.requireNonNull(entity, "entity")), Wish.DISCARD) > 0;
+        }
+
+        private long unpark(Optional<EntityRef> entity, Wish wish) {
+            long entities = queues().blocks().unpark(name, instance.tenant(), instance.id(), entity, wish);
+            if (entities == 0) {
+                requireKnown();
+            }
+            return entities;
+        }
     }
 
     @Override

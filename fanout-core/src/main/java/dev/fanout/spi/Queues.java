@@ -68,9 +68,9 @@ public interface Queues {
      *
      * @param instance the instance's number
      * @param position the first position that it has not got
-     * @param state why: never {@link State#FLOWING}
+     * @param state why: never {@link State#FLOWING} or {@link State#PARKED}
      * @param change the number of the instance's last change as it was then
-     * @param attempts how often its function has failed for the event there
+     * @param attempts how often its function has failed for all that it was shown
      * @param cause with what; null where it has not
      */
     record Behind(
@@ -94,8 +94,11 @@ public interface Queues {
      *     an event of the same entity that it has got, and what is for an instance that was removed
      * @param behind instances that are behind now, or still are elsewhere
      * @param joined instances that are where the cursor is from this step on
+     * @param blocks what changes of entities that are blocked for instances
+     * @param lost how many more records instances have missed, by their numbers
      */
-    record Enqueued(List<Item> items, List<Behind> behind, Set<Long> joined) {
+    record Enqueued(
+            List<Item> items, List<Behind> behind, Set<Long> joined, Blocks.Changes blocks, Map<Long, Long> lost) {
 
         /** Nothing. */
         public static final Enqueued NONE = new Enqueued(List.of(), List.of(), Set.of());
@@ -105,6 +108,18 @@ public interface Queues {
             items = List.copyOf(items);
             behind = List.copyOf(behind);
             joined = Set.copyOf(joined);
+            lost = Map.copyOf(lost);
+        }
+
+        /**
+         * Makes a step in which no function failed and nothing was lost.
+         *
+         * @param items what is put into lines
+         * @param behind instances that are behind
+         * @param joined instances that join the cursor
+         */
+        public Enqueued(List<Item> items, List<Behind> behind, Set<Long> joined) {
+            this(items, behind, joined, Blocks.Changes.NONE, Map.of());
         }
 
         /**
@@ -113,7 +128,7 @@ public interface Queues {
          * @return true if all are empty
          */
         public boolean isEmpty() {
-            return items.isEmpty() && behind.isEmpty() && joined.isEmpty();
+            return equals(NONE);
         }
     }
 
@@ -190,4 +205,11 @@ public interface Queues {
      * @return how many items wait for each of them
      */
     Map<Long, Integer> depths(Collection<Long> instances, int atMost);
+
+    /**
+     * Returns the entities that are blocked for instances.
+     *
+     * @return access to them
+     */
+    Blocks blocks();
 }

@@ -6,11 +6,17 @@ import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.State;
 import dev.fanout.internal.queue.Subscriber;
+import dev.fanout.internal.step.Cause;
+import dev.fanout.spi.Blocks;
+import dev.fanout.spi.Blocks.Block;
+import dev.fanout.spi.Blocks.Decided;
 import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Platform;
 import dev.fanout.spi.Queues.Behind;
 import dev.fanout.spi.Queues.Item;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -18,8 +24,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one step puts into the lines of a queue's instances, decided record by record. An instance whose line is full, or whose
- * function fails, gets nothing from there on and falls behind; that is its matter alone.
+ * What one step puts into the lines of a queue's instances, decided record by record. An instance whose line is full gets
+ * nothing from there on and falls behind; one whose function fails is in {@link Trouble}. Either is its matter alone.
  */
 final class Filling {
 
@@ -27,28 +33,37 @@ final class Filling {
     static final int MOST = 10_000;
 
     private final Passing passing;
-    private final Stragglers stragglers;
+    private final Troubles troubles;
     private final Room room;
     private final Watch watch;
+    private final Platform platform;
     private final List<Item> items = new ArrayList<>();
     private final Map<Long, Integer> taken = new HashMap<>();
     private final Map<Long, Behind> fallen = new TreeMap<>();
-    private final Map<Subscriber, Throwable> failures = new HashMap<>();
+    private final Map<List<Long>, Block> blocks = new LinkedHashMap<>();
+    private final List<Item> undecided = new ArrayList<>();
+    private final List<Decided> decided = new ArrayList<>();
+    private final List<Failure> failures = new ArrayList<>();
     private boolean hung;
+
+    /** An instance's function failed for an event. */
+    record Failure(Subscriber instance, Event event, int attempts, boolean parked, Throwable cause) {}
 
     /**
      * Begins a step.
      *
      * @param passing what an event must pass besides, for every instance
-     * @param stragglers who failed how often
+     * @param troubles whose function fails for what
      * @param room how much may wait
      * @param watch watches over functions
+     * @param platform the clock
      */
-    Filling(Passing passing, Stragglers stragglers, Room room, Watch watch) {
+    Filling(Passing passing, Troubles troubles, Room room, Watch watch, Platform platform) {
         this.passing = passing;
-        this.stragglers = stragglers;
+        this.troubles = troubles;
         this.room = room;
         this.watch = watch;
+        this.platform = platform;
     }
 
     /** Puts a record into the line of an instance that wants it by its words, unless something is against it. */
@@ -56,33 +71,110 @@ final class Filling {
         if (fallen.containsKey(one.no())) {
             return;
         }
-        Predicate<Event> function = functionOf(one);
-        if (function != null && hung) {
+        if (isBlocked(one, record.entityNo())) {
+            undecided.add(item(one, record));
+            return;
+        }
+        if (hung && functionOf(one) != null) {
             // the next may hang as long, and a close or a lost lease must not wait for all of them
             fall(one, record, State.CATCHING_UP);
             return;
         }
+        long begun = platform.nanoTime();
         try {
-            if (!passing.passesWords(record.event()) || (function != null && !watch.test(function, record.event()))) {
+            if (!passes(one, record)) {
                 return;
             }
         } catch (Throwable failure) {
-            hung = failure instanceof HandlerTimeoutException;
-            failures.put(one, failure);
-            fallen.put(one.no(), stragglers.failed(one, record.position(), Outcome.failed(failure)));
+            failed(one, record, failure, begun);
             return;
         }
-        State without = room.take(one, taken.getOrDefault(one.no(), 0));
-        if (without == null) {
-            items.add(new Item(
-                    one.no(),
-                    record.position(),
-                    record.entityNo(),
-                    record.event().version()));
-            taken.merge(one.no(), 1, Integer::sum);
-        } else {
+        State without = put(one, record);
+        if (without != null) {
             fall(one, record, without);
         }
+    }
+
+    /** The same for the first undecided event of an entity. Returns whether it is decided. */
+    boolean offerAgain(Subscriber one, LogRecord record) {
+        long begun = platform.nanoTime();
+        try {
+            if (!passes(one, record)) {
+                return true;
+            }
+        } catch (Throwable failure) {
+            Block block = troubles.of(one.no())
+                    .failedAgain(one.no(), record, Outcome.failed(failure), begun, platform.nanoTime());
+            block(block, one, record, failure);
+            return false;
+        }
+        State without = put(one, record);
+        if (without == State.SATURATED) {
+            troubles.saturated(one.no());
+        }
+        return without == null;
+    }
+
+    void decided(Decided events) {
+        decided.add(events);
+    }
+
+    private boolean isBlocked(Subscriber one, long entity) {
+        return troubles.blocks(one.no(), entity)
+                || (!blocks.isEmpty() && blocks.containsKey(List.of(one.no(), entity)));
+    }
+
+    private boolean passes(Subscriber one, LogRecord record) {
+        if (!passing.passesWords(record.event())) {
+            return false;
+        }
+        Predicate<Event> function = functionOf(one);
+        boolean passes = function == null || watch.test(function, record.event());
+        troubles.succeeded(one.no(), record.entityNo());
+        return passes;
+    }
+
+    private void failed(Subscriber one, LogRecord record, Throwable failure, long begun) {
+        Trouble trouble = troubles.of(one.no());
+        if (trouble.isDown()) {
+            int times = trouble.stopped();
+            fallen.put(
+                    one.no(),
+                    new Behind(one.no(), record.position(), State.FAILING, one.change(), times, Cause.text(failure)));
+            note(new Failure(one, record.event(), times, false, failure));
+        } else {
+            block(
+                    trouble.failed(one.no(), record, Outcome.failed(failure), begun, platform.nanoTime()),
+                    one,
+                    record,
+                    failure);
+            undecided.add(item(one, record));
+        }
+    }
+
+    private void block(Block block, Subscriber one, LogRecord record, Throwable failure) {
+        blocks.put(List.of(one.no(), record.entityNo()), block);
+        note(new Failure(one, record.event(), block.attempts(), block.parked(), failure));
+    }
+
+    private void note(Failure failure) {
+        hung |= failure.cause() instanceof HandlerTimeoutException;
+        failures.add(failure);
+    }
+
+    /** Returns what {@link Room#take} does. */
+    private @Nullable State put(Subscriber one, LogRecord record) {
+        State without = room.take(one, taken.getOrDefault(one.no(), 0));
+        if (without == null) {
+            items.add(item(one, record));
+            taken.merge(one.no(), 1, Integer::sum);
+        }
+        return without;
+    }
+
+    private static Item item(Subscriber one, LogRecord record) {
+        return new Item(
+                one.no(), record.position(), record.entityNo(), record.event().version());
     }
 
     private @Nullable Predicate<Event> functionOf(Subscriber one) {
@@ -99,7 +191,7 @@ final class Filling {
 
     /** Whether the next record is to come with the next step. */
     boolean isOver() {
-        return hung || items.size() >= MOST;
+        return hung || items.size() + undecided.size() >= MOST;
     }
 
     /** What is put into lines, in log order. */
@@ -125,8 +217,13 @@ final class Filling {
                 .toList();
     }
 
+    /** What changes of blocked entities. */
+    Blocks.Changes blocks() {
+        return new Blocks.Changes(List.copyOf(blocks.values()), undecided, decided);
+    }
+
     /** Whose function failed, and with what. */
-    Map<Subscriber, Throwable> failures() {
+    List<Failure> failures() {
         return failures;
     }
 }

@@ -96,8 +96,8 @@ final class Held {
                 .removeIf(one -> one.record.position() < position || settled.containsKey(one.record.position()));
     }
 
-    /** Notes that an event failed. */
-    void failed(LogRecord record, Outcome refusal, long now) {
+    /** Notes that an event failed, and returns how often it has. */
+    int failed(LogRecord record, Outcome refusal, long now) {
         // of a child that wants the latest only, another event may be the one that fails
         Failing known = failing.computeIfAbsent(
                 record.entityNo(), first -> new Failing(record, now, health.successes(), refusal));
@@ -107,11 +107,17 @@ final class Held {
         known.refusal = refusal;
         known.triedAt = now;
         known.retryAt = now + backoff.pause(known.attempts).toNanos();
+        return known.attempts;
     }
 
     /** Notes that an event of an entity succeeded. */
     void succeeded(long entity) {
         health.succeeded();
+        failing.remove(entity);
+    }
+
+    /** Holds an entity no more, though nothing of it succeeded. */
+    void drop(long entity) {
         failing.remove(entity);
     }
 
@@ -133,6 +139,12 @@ final class Held {
             return true;
         });
         return poison;
+    }
+
+    /** Takes out one entity, if another attempt is not worth while. */
+    boolean takeIfPoison(long entity, long now, boolean alone) {
+        Failing one = failing.get(entity);
+        return one != null && isPoison(one, now, alone, false) && failing.remove(entity, one);
     }
 
     private boolean isPoison(Failing one, long now, boolean alone, boolean cramped) {

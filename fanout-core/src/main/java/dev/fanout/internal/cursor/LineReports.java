@@ -5,10 +5,10 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Queue.State;
 import dev.fanout.internal.queue.Subscriber;
 import dev.fanout.internal.queue.Subscriptions;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.step.Cause;
 import dev.fanout.spi.Queues.Behind;
-import java.util.Collection;
-import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,12 +29,7 @@ final class LineReports {
 
     /** Some fell behind, durably. */
     void fell(Filling filling, Subscriptions subscriptions) {
-        filling.failures().forEach((one, cause) -> {
-            Behind behind = filling.fallen().get(one.no());
-            if (behind != null) {
-                failed(one, behind, cause);
-            }
-        });
+        filling.failures().forEach(this::failed);
         for (Behind behind : filling.fallen().values()) {
             Subscriber one = subscriptions.find(behind.instance());
             if (behind.state() == State.SATURATED && one != null) {
@@ -44,37 +39,35 @@ final class LineReports {
         }
     }
 
-    private void failed(Subscriber one, Behind behind, Throwable cause) {
-        String why = String.valueOf(behind.cause());
-        listener.instanceFailed(queue, one.tenant(), one.id(), behind.attempts(), cause);
-        if (behind.state() == State.PARKED) {
+    private void failed(Filling.Failure failure) {
+        Subscriber one = failure.instance();
+        listener.instanceFailed(queue, one.tenant(), one.id(), failure.attempts(), failure.cause());
+        if (failure.parked()) {
+            String why = Cause.text(failure.cause());
             LOG.warn(
-                    "queue={} partition={} set instance={} aside at position={} after attempts={}, since its function fails;"
-                            + " it goes on there when it is registered again: {}",
+                    "queue={} partition={} instance={} parked entity={} version={} after attempts={}, since its function fails;"
+                            + " requeue or discard it by Queue.parked(..): {}",
                     queue,
                     partition,
                     one,
-                    behind.position(),
-                    behind.attempts(),
+                    failure.event().entity(),
+                    failure.event().version(),
+                    failure.attempts(),
                     why);
             listener.instanceParked(queue, one.tenant(), one.id(), why);
         }
     }
 
     /** Records were removed before some had caught up with them. */
-    void lost(Collection<Behind> due, List<LogRecord> slab, Subscriptions subscriptions) {
-        long first = slab.isEmpty() ? 0 : slab.get(0).position();
-        for (Behind behind : due) {
-            if (behind.position() < first) {
-                long records = first - behind.position();
-                LOG.warn(
-                        "queue={} partition={} instance={} lost={} records had been removed before it caught up with them",
-                        queue,
-                        partition,
-                        subscriptions.find(behind.instance()),
-                        records);
-                listener.lost(queue, partition, records);
-            }
-        }
+    void lost(Map<Long, Long> lost, Subscriptions subscriptions) {
+        new TreeMap<>(lost).forEach((instance, records) -> {
+            LOG.warn(
+                    "queue={} partition={} instance={} lost={} records had been removed before it caught up with them",
+                    queue,
+                    partition,
+                    subscriptions.find(instance),
+                    records);
+            listener.lost(queue, partition, records);
+        });
     }
 }

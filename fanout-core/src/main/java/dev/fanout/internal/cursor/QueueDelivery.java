@@ -4,6 +4,7 @@ package dev.fanout.internal.cursor;
 import dev.fanout.CodecException;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.State;
+import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.cursor.SlabPlan.Due;
 import dev.fanout.internal.queue.Subscriber;
 import dev.fanout.internal.queue.Subscriptions;
@@ -18,6 +19,7 @@ import dev.fanout.spi.Queues.Behind;
 import dev.fanout.spi.Queues.Enqueued;
 import dev.fanout.spi.Queues.Item;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.UnreadableException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -44,6 +46,8 @@ import java.util.stream.Collectors;
  */
 final class QueueDelivery<T> implements Delivery<T> {
 
+    private static final int FIRST_SLAB = 512;
+
     private final Lines lines;
     private final Subscriptions subscriptions;
     private final Passing passing;
@@ -53,7 +57,9 @@ final class QueueDelivery<T> implements Delivery<T> {
     private final Queues queues;
     private final Platform platform;
     private final Stragglers stragglers;
+    private final Troubles troubles;
     private final Room room;
+    private final Pace pace;
     private final LineReports reports;
     private int memory = -1;
 
@@ -82,21 +88,28 @@ final class QueueDelivery<T> implements Delivery<T> {
         this.platform = platform;
         Backoff backoff = new Backoff(
                 platform, lines.settings().retryBackoff(), lines.settings().retryBackoffCap());
-        this.stragglers = new Stragglers(lines.settings(), backoff, platform);
+        this.stragglers = new Stragglers(lines.settings(), backoff);
+        this.troubles = new Troubles(lines, ledger.partition(), queues.blocks(), backoff, platform);
+        this.pace = new Pace(lines.settings().slabRecords(), lines.settings().slabBytes(), FIRST_SLAB);
         this.room = new Room(queues, lines.partitions());
         this.reports = new LineReports(lines.attachment().child(), ledger.partition(), lines.listener());
     }
 
     /** MUST come after the events were read: who registered before they were published is then among the instances. */
     private boolean refresh() {
+        // first, so that what is read below is no older than the cursor, whose next step is refused if a crash undid
+        // any of it
+        ledger.at();
         subscriptions.refresh();
         if (memory != ledger.memory()) {
             horizon = Math.min(horizon, queues.horizon(lines.attachment(), ledger.partition()));
             memory = ledger.memory();
             stragglers.forget();
+            troubles.forget();
             room.clear();
         }
         stragglers.read(subscriptions.newest(), () -> queues.behind(lines.attachment(), ledger.partition()));
+        troubles.read();
         if (subscriptions.strange().isEmpty()) {
             return true;
         }
@@ -113,7 +126,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         List<Outcome> outcomes = new ArrayList<>();
         Filling filling;
         try (Watch watch = handler.watch()) {
-            filling = new Filling(Passing.ALL, stragglers, room, watch);
+            filling = new Filling(Passing.ALL, troubles, room, watch, platform);
             for (Due event : events) {
                 outcomes.add(fanOut(event.record(), filling));
                 if (filling.isOver() || !outcomes.get(outcomes.size() - 1).acknowledged()) {
@@ -148,7 +161,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         List<Item> last = allButLast(filling.items());
         Advance moving = steps.next();
         Advance step = moving.enqueueing(
-                new Enqueued(last, filling.fallenBy(moving.to().position()), Set.of()));
+                new Enqueued(last, filling.fallenBy(moving.to().position()), Set.of(), filling.blocks(), Map.of()));
         ledger.writeOnly(step);
         steps.written(step);
         written(step, filling);
@@ -166,7 +179,9 @@ final class QueueDelivery<T> implements Delivery<T> {
 
     private void written(Advance step, Filling filling) {
         stragglers.written(step.enqueued(), platform.nanoTime());
+        troubles.written(step.enqueued().blocks());
         reports.fell(filling, subscriptions);
+        reports.lost(step.enqueued().lost(), subscriptions);
     }
 
     @Override
@@ -174,6 +189,27 @@ final class QueueDelivery<T> implements Delivery<T> {
         if (!refresh()) {
             return Next.after(lines.settings().reconcileInterval());
         }
+        return catchUp().orSooner(retry());
+    }
+
+    private Next retry() {
+        try (Watch watch = handler.watch()) {
+            Filling filling = new Filling(passing, troubles, room, watch, platform);
+            Next next = troubles.retry(filling);
+            writeAside(new Enqueued(filling.items(), List.of(), Set.of(), filling.blocks(), Map.of()), filling);
+            return next;
+        }
+    }
+
+    private void writeAside(Enqueued enqueued, Filling filling) {
+        if (!enqueued.isEmpty()) {
+            Advance step = ledger.standing().enqueueing(enqueued);
+            ledger.write(step);
+            written(step, filling);
+        }
+    }
+
+    private Next catchUp() {
         long now = platform.nanoTime();
         long cursor = ledger.at().position();
         Map<Long, Behind> due = stragglers.due(subscriptions, room, cursor, now).stream()
@@ -183,20 +219,25 @@ final class QueueDelivery<T> implements Delivery<T> {
         if (due.isEmpty() && gone.isEmpty()) {
             return stragglers.next(cursor, now);
         }
-        catchUp(due, gone, cursor);
+        try {
+            pace.took(catchUp(due, gone, cursor), platform.nanoTime() - now);
+        } catch (StoreUnavailableException | UnreadableException maybeTooMuch) {
+            pace.slower();
+            throw maybeTooMuch;
+        }
         return Next.NOW;
     }
 
-    /** Takes those that are furthest back through the next slab, and all others along whose positions are in it. */
-    private void catchUp(Map<Long, Behind> due, Set<Long> gone, long cursor) {
+    /** Takes those that are furthest back through the next slab, and all others along whose positions are in it. Returns how many records far. */
+    private int catchUp(Map<Long, Behind> due, Set<Long> gone, long cursor) {
         long from = due.values().stream().mapToLong(Behind::position).min().orElse(cursor);
-        List<LogRecord> slab = from == cursor ? List.of() : read(from);
+        List<LogRecord> slab = from == cursor ? List.of() : Slabs.dense(read(from));
         long end = slab.isEmpty()
                 ? cursor
                 : Math.min(cursor, slab.get(slab.size() - 1).position() + 1);
         Filling filling;
         try (Watch watch = handler.watch()) {
-            filling = new Filling(passing, stragglers, room, watch);
+            filling = new Filling(passing, troubles, room, watch, platform);
             Map<Long, Gate> gates =
                     ledger.gates(slab.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
             for (LogRecord record : slab) {
@@ -212,21 +253,15 @@ final class QueueDelivery<T> implements Delivery<T> {
                 }
             }
         }
-        reports.lost(due.values(), slab, subscriptions);
-        Advance step = ledger.standing().enqueueing(moved(due, gone, filling, end, cursor));
-        ledger.write(step);
-        written(step, filling);
+        long first = slab.isEmpty() ? end : Math.min(end, slab.get(0).position());
+        writeAside(moved(due, gone, filling, first, end), filling);
+        return (int) (end - first);
     }
 
     private List<LogRecord> read(long from) {
         StreamPartition partition = new StreamPartition(lines.attachment().stream(), ledger.partition());
         return sources.log()
-                .read(
-                        partition,
-                        from,
-                        lines.settings().slabRecords(),
-                        lines.settings().slabBytes(),
-                        Duration.ZERO)
+                .read(partition, from, pace.records(), pace.bytes(), Duration.ZERO)
                 .records();
     }
 
@@ -245,7 +280,8 @@ final class QueueDelivery<T> implements Delivery<T> {
         }
     }
 
-    private Enqueued moved(Map<Long, Behind> due, Set<Long> gone, Filling filling, long end, long cursor) {
+    private Enqueued moved(Map<Long, Behind> due, Set<Long> gone, Filling filling, long first, long end) {
+        long cursor = ledger.at().position();
         Map<Long, Behind> behind = new HashMap<>(filling.fallen());
         Set<Long> joined = new HashSet<>(gone);
         for (Behind one : due.values()) {
@@ -263,6 +299,10 @@ final class QueueDelivery<T> implements Delivery<T> {
                 behind.values().stream()
                         .sorted(Comparator.comparingLong(Behind::instance))
                         .toList(),
-                joined);
+                joined,
+                filling.blocks(),
+                due.values().stream()
+                        .filter(one -> one.position() < first)
+                        .collect(Collectors.toMap(Behind::instance, one -> first - one.position())));
     }
 }

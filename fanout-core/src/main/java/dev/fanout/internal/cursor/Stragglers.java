@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
-import dev.fanout.Outcome;
 import dev.fanout.Queue.State;
 import dev.fanout.Settings;
 import dev.fanout.internal.queue.Subscriber;
 import dev.fanout.internal.queue.Subscriptions;
 import dev.fanout.internal.step.Backoff;
 import dev.fanout.internal.step.Next;
-import dev.fanout.spi.Platform;
 import dev.fanout.spi.Queues.Behind;
 import dev.fanout.spi.Queues.Enqueued;
 import java.time.Duration;
@@ -25,9 +23,8 @@ import java.util.stream.Collectors;
 /**
  * The instances of a queue that are behind in a partition, as its owner knows them: who else changes them only adds some.
  *
- * <p>States: with the cursor → saturated (its line is full) or failing (its function threw) → catching up, from where it fell →
- * with the cursor. Failing → parked, if it has failed for longer than most outages last; until the instance is changed. One that was
- * registered to start earlier begins as catching up.
+ * <p>States: with the cursor → saturated (its line is full) or failing (its function fails for all, see {@link Trouble}) → catching
+ * up, from where it fell → with the cursor. One that was registered to start earlier begins as catching up.
  */
 final class Stragglers {
 
@@ -36,15 +33,15 @@ final class Stragglers {
 
     private final Settings settings;
     private final Backoff backoff;
-    private final Platform platform;
+
     private final Map<Long, Behind> behind = new TreeMap<>();
     private final Map<Long, Long> notBefore = new HashMap<>();
-    private final Map<Long, Long> failingSince = new HashMap<>();
+
     private long known = -1;
 
-    Stragglers(Settings settings, Backoff backoff, Platform platform) {
+    Stragglers(Settings settings, Backoff backoff) {
         this.settings = settings;
-        this.platform = platform;
+
         this.backoff = backoff;
     }
 
@@ -74,24 +71,6 @@ final class Stragglers {
                 : there.position() > position && there.position() <= cursor;
     }
 
-    /**
-     * Judges the failure of an instance's function. What it needs may be down: nobody else waits for the instance, so there is time to
-     * find out.
-     */
-    Behind failed(Subscriber one, long position, Outcome failure) {
-        Behind before = behind.get(one.no());
-        int attempts = before != null && before.position() == position && before.change() == one.change()
-                ? before.attempts() + 1
-                : 1;
-        long now = platform.nanoTime();
-        long since = attempts == 1 ? now : failingSince.getOrDefault(one.no(), now);
-        failingSince.put(one.no(), since);
-        boolean isOver = attempts >= settings.attempts()
-                && now - since >= settings.undecidedFor().toNanos();
-        State state = isOver || Answers.isHopeless(failure) ? State.PARKED : State.FAILING;
-        return new Behind(one.no(), position, state, one.change(), attempts, Answers.why(failure));
-    }
-
     /** One that has caught up to a position, and goes on there. */
     static Behind at(Behind one, long position, Subscriptions subscriptions) {
         Subscriber instance = subscriptions.find(one.instance());
@@ -103,9 +82,7 @@ final class Stragglers {
     void written(Enqueued step, long now) {
         for (Behind one : step.behind()) {
             behind.put(one.instance(), one);
-            if (one.state() != State.FAILING) {
-                failingSince.remove(one.instance());
-            }
+
             switch (one.state()) {
                 case SATURATED ->
                     notBefore.put(
@@ -119,7 +96,6 @@ final class Stragglers {
         step.joined().forEach(one -> {
             behind.remove(one);
             notBefore.remove(one);
-            failingSince.remove(one);
         });
     }
 

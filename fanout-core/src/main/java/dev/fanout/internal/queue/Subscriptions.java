@@ -69,7 +69,8 @@ public final class Subscriptions {
         } while (page.size() == PAGE);
     }
 
-    private synchronized long known() {
+    /** {@return the number of the last change that was taken in} */
+    public synchronized long known() {
         return known;
     }
 
@@ -91,9 +92,16 @@ public final class Subscriptions {
         if (function != null && !functions.containsKey(function)) {
             strange.put(stored.no(), function);
         }
-        Subscriber one = new Subscriber(stored, config(stored), function == null ? null : functions.get(function));
+        Subscriber one = new Subscriber(stored, config(stored), function == null ? null : maker(function));
         all.put(stored.no(), one);
         tenants.computeIfAbsent(stored.tenant(), tenant -> new FilterIndex<>()).put(one, Filter.parse(stored.filter()));
+    }
+
+    /** A partition may be in the middle of a step when another takes in a function that is not here: that must not pass all. */
+    private Function<Payload, Predicate<Event>> maker(String function) {
+        return functions.getOrDefault(function, config -> {
+            throw new IllegalStateException("the instance filter " + function + " is not registered in this process");
+        });
     }
 
     private @Nullable Payload config(Subscription stored) {

@@ -4,6 +4,8 @@ package dev.fanout.postgres.internal;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Walks through the answers of statements that were sent in one round trip, in their order. */
 final class Answers {
@@ -54,6 +56,23 @@ final class Answers {
     boolean any() throws SQLException {
         try (ResultSet answer = rows()) {
             return answer.next();
+        }
+    }
+
+    /** Reads a row. */
+    @FunctionalInterface
+    interface Reader<R> {
+        R of(ResultSet row) throws SQLException;
+    }
+
+    /** Reads all rows of the answer at hand. */
+    <R> List<R> all(Reader<R> reader) throws SQLException {
+        try (ResultSet rows = rows()) {
+            List<R> all = new ArrayList<>();
+            while (rows.next()) {
+                all.add(reader.of(rows));
+            }
+            return all;
         }
     }
 }

@@ -144,7 +144,7 @@ public final class PostgresParked implements Parked {
         });
     }
 
-    private static ParkedEntity entity(ResultSet row) throws SQLException {
+    static ParkedEntity entity(ResultSet row) throws SQLException {
         return new ParkedEntity(
                 new EntityRef(row.getString(1), row.getString(2), row.getString(3)),
                 row.getLong(4),

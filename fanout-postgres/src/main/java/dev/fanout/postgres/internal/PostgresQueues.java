@@ -9,13 +9,13 @@ import dev.fanout.InstanceSpec.Start;
 import dev.fanout.Queue.Instance;
 import dev.fanout.Queue.State;
 import dev.fanout.RecordsRemovedException;
+import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Queues;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -156,7 +156,7 @@ public final class PostgresQueues implements Queues {
         return sessions.autocommit("listing instances", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("list-instances"))) {
                 Parameters.of(statement).add(queue).add(tenant).add(limit);
-                return all(statement, row -> instance(tenant, row));
+                return Answers.of(statement).all(row -> instance(tenant, row));
             }
         });
     }
@@ -174,7 +174,12 @@ public final class PostgresQueues implements Queues {
                 row.getString(6),
                 config == null ? null : new Content(config, null),
                 new Start.Tail());
-        return new Instance(spec, state == null ? State.FLOWING : State.valueOf(state), row.getString(9));
+        return new Instance(
+                spec,
+                state == null ? State.FLOWING : State.valueOf(state),
+                row.getString(9),
+                row.getLong(10),
+                row.getLong(11));
     }
 
     @Override
@@ -200,7 +205,7 @@ public final class PostgresQueues implements Queues {
             String sql = statements.chain("plan-by-index", "read-changes");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(queue).add(since).add(limit);
-                return all(Answers.of(statement).skip(1).rows(), PostgresQueues::subscription);
+                return Answers.of(statement).skip(1).all(PostgresQueues::subscription);
             }
         });
     }
@@ -225,7 +230,7 @@ public final class PostgresQueues implements Queues {
             String sql = statements.chain("plan-by-index", "read-behind");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(attachment.no()).add(partition);
-                return all(Answers.of(statement).skip(1).rows(), PostgresQueues::behind);
+                return Answers.of(statement).skip(1).all(PostgresQueues::behind);
             }
         });
     }
@@ -271,23 +276,8 @@ public final class PostgresQueues implements Queues {
         });
     }
 
-    /** Reads a row. */
-    @FunctionalInterface
-    private interface Reader<R> {
-        R of(ResultSet row) throws SQLException;
-    }
-
-    private static <R> List<R> all(PreparedStatement statement, Reader<R> reader) throws SQLException {
-        return all(statement.executeQuery(), reader);
-    }
-
-    private static <R> List<R> all(ResultSet answer, Reader<R> reader) throws SQLException {
-        try (ResultSet rows = answer) {
-            List<R> all = new ArrayList<>();
-            while (rows.next()) {
-                all.add(reader.of(rows));
-            }
-            return all;
-        }
+    @Override
+    public Blocks blocks() {
+        return new PostgresBlocks(database);
     }
 }

@@ -15,6 +15,8 @@ create sequence ${schema}.queue_change as bigint cache 1;
 create table ${schema}.queue_instance (
     no            bigint      generated always as identity (cache 1) primary key,
     change        bigint      not null,
+    lost          bigint      not null default 0, -- records that the stream removed before it had caught up with them
+    discarded     bigint      not null default 0, -- parked events that were given up
     registered_at timestamptz not null default clock_timestamp(),
     removed_at    timestamptz,
     queue         integer     not null references ${schema}.queue (no),
@@ -68,7 +70,7 @@ create table ${schema}.queue_delivered (
 create index queue_delivered_place on ${schema}.queue_delivered (stream, partition, position);
 
 -- Instances that are not where their queue's cursor is: they get nothing from it, and have a position of their own from which they
--- catch up. Few: those that came late, whose line is full, or whose function failed. A registration adds rows; only the owner of the
+-- catch up. Few: those that came late, whose line is full, or whose function is down. A registration adds rows; only the owner of the
 -- queue's partition changes and removes them.
 create table ${schema}.queue_behind (
     instance   bigint      not null,
@@ -78,13 +80,42 @@ create table ${schema}.queue_behind (
     change     bigint      not null, -- of the instance as it was then: when it is changed, its function is tried again at once
     attempts   integer     not null, -- how often that has failed there
     since      timestamptz not null default clock_timestamp(),
-    state      text        not null check (state in ('CATCHING_UP', 'SATURATED', 'FAILING', 'PARKED')),
+    state      text        not null check (state in ('CATCHING_UP', 'SATURATED', 'FAILING')),
     cause      text,
     primary key (attachment, partition, instance)
 ) with (fillfactor = 50);
 
 create index queue_behind_instance on ${schema}.queue_behind (instance);
 create index queue_behind_asked on ${schema}.queue_behind (attachment, partition) where state = 'CATCHING_UP';
+
+-- Entities for which the function of an instance has failed. Its other entities flow. The owner of the partition changes the rows that
+-- are not parked, and people those that are; both lock the instance first.
+create table ${schema}.queue_block (
+    instance  bigint      not null,
+    entity_no bigint      not null,
+    tried_at  timestamptz not null default clock_timestamp(),
+    queue     integer     not null,
+    partition integer     not null,
+    attempts  integer     not null,
+    parked    boolean     not null, -- tried no more until somebody asks
+    tenant    text        not null,
+    cause     text        not null,
+    primary key (instance, entity_no),
+    foreign key (instance, tenant) references ${schema}.queue_instance (no, tenant) on delete cascade,
+    foreign key (entity_no, tenant) references ${schema}.entity (no, tenant)
+);
+create index queue_block_place on ${schema}.queue_block (queue, partition);
+
+-- The events of a blocked entity of which the function has not said yet whether the instance wants them. Their tenant is the block's.
+create table ${schema}.queue_undecided (
+    instance   bigint not null,
+    entity_no  bigint not null,
+    version    bigint not null,
+    position   bigint not null,
+    tenant_seq bigint,
+    primary key (instance, entity_no, version),
+    foreign key (instance, entity_no) references ${schema}.queue_block on delete cascade
+);
 
 -- Finds the first position of a partition that was published at a moment or later: the head where there is none. committed_at never
 -- falls within a partition and positions are dense, so that halving finds it in as many probes as the number of records has bits.

@@ -50,11 +50,14 @@ grant select, insert, update, delete on ${schema}.failure to ${name}_runner;
 grant select, insert, update, delete on ${schema}.node, ${schema}.lease to ${name}_runner;
 grant select, insert, update, delete on ${schema}.queue_delivered to ${name}_runner;
 grant select, insert, update, delete on ${schema}.queue_behind to ${name}_runner;
+grant insert, delete on ${schema}.queue_block, ${schema}.queue_undecided to ${name}_runner;
 grant delete on ${schema}.queue, ${schema}.queue_instance to ${name}_runner;
 
 -- Both register instances of queues, and work off what waits for them.
 grant select, insert, update on ${schema}.queue, ${schema}.queue_instance to ${name}_appender;
 grant select, insert on ${schema}.queue_behind to ${name}_appender;
+grant select, update on ${schema}.queue_block to ${name}_appender;
+grant select, delete on ${schema}.queue_undecided to ${name}_appender;
 grant select on ${schema}.log to ${name}_appender; -- to find where an instance starts
 grant select, insert, update, delete on ${schema}.queue_item, ${schema}.queue_flight, ${schema}.queue_held
    to ${name}_appender;

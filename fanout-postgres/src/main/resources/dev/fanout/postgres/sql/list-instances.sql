@@ -1,11 +1,14 @@
 -- Lists a tenant's instances of a queue, for people.
 -- Parameters: 1 queue's name · 2 tenant · 3 how many at the most
--- Reads: queue, queue_instance by queue_instance_id, queue_behind by queue_behind_instance · Locks: nothing
+-- Reads: queue, queue_instance by queue_instance_id, queue_behind by queue_behind_instance, queue_block by primary key · Locks: nothing
 -- Of several partitions in which it is behind, the state that needs most attention is told.
-select i.id, i.policy, i.in_flight, i.depth_limit, i.filter::text, i.function, i.config::text, b.state, b.cause
+select i.id, i.policy, i.in_flight, i.depth_limit, i.filter::text, i.function, i.config::text, b.state, b.cause, i.lost, i.discarded
   from ${schema}.queue_instance i
-  left join lateral (select k.state, k.cause from ${schema}.queue_behind k
-                      where k.instance = i.no
+  left join lateral (select k.state, k.cause
+                       from (select h.state, h.cause from ${schema}.queue_behind h where h.instance = i.no
+                             union all
+                             select case when o.parked then 'PARKED' else 'FAILING' end, o.cause
+                               from ${schema}.queue_block o where o.instance = i.no) k
                       order by pg_catalog.array_position(array['PARKED', 'FAILING', 'SATURATED', 'CATCHING_UP'], k.state)
                       limit 1) b on true
  where i.queue = (select q.no from ${schema}.queue q where q.name = ?) and i.tenant = ? and i.removed_at is null

@@ -1,4 +1,4 @@
--- Locks the instances that a step puts items into the lines of, so that the items of each become visible in the order of their numbers:
+-- Locks the instances that a step writes for, so that the items of each become visible in the order of their numbers:
 -- two partitions of one queue fan out at the same time, and a claim never looks again below what it has passed.
 -- Parameters: 1 instances (bigint[])
 -- Reads: queue_instance · Locks: those rows, by number, to the end of the transaction · Index: queue_instance_pkey

@@ -20,6 +20,7 @@ select n.privilege || ' on ' || n.what as missing
            ('select', 'lease'), ('insert', 'lease'), ('update', 'lease'),
            ('select', 'queue_instance'), ('insert', 'queue_item'), ('update', 'queue_item'),
            ('insert', 'queue_delivered'), ('update', 'queue_delivered'),
+           ('insert', 'queue_block'), ('delete', 'queue_block'), ('insert', 'queue_undecided'),
            ('insert', 'queue_behind'), ('update', 'queue_behind'), ('delete', 'queue_behind')
        ) n (privilege, what)
  where not pg_catalog.has_table_privilege('${schema}.' || n.what, n.privilege)

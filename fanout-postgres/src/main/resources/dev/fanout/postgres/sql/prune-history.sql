@@ -1,6 +1,6 @@
 -- Removes old events, and notes for the streams that they went to that their history is not whole any more.
 -- Parameters: 1 seq behind which to begin · 2 moment (microseconds) · 3 how many at the most · 4 moment (microseconds)
--- Reads: event by a range of its primary key; log, outbox, parked_event, queue_item, queue_held and tenant_log, all of them · Writes: event, pruned
+-- Reads: event by a range of its primary key; log, outbox, parked_event, queue_item, queue_held, queue_undecided and tenant_log, all of them · Writes: event, pruned
 -- Locks: those rows
 -- Returns how many were removed, and the highest seq among them.
 -- MUST be one statement: in its snapshot an event that is committed is in the outbox, in the log, or through with both. What either of them still
@@ -17,6 +17,8 @@ with oldest as materialized (
       from (select i.entity_no, i.version from ${schema}.queue_item i
             union all
             select h.entity_no, h.version from ${schema}.queue_held h
+            union all
+            select u.entity_no, u.version from ${schema}.queue_undecided u
             union all
             select p.entity_no, p.version from ${schema}.parked_event p
             union all

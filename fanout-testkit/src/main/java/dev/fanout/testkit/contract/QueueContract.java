@@ -164,7 +164,7 @@ abstract class QueueContract<T> extends Scene<T> {
                 .configJson("{}");
         register(spec, InstanceSpec.of("acme", "b"));
 
-        assertThat(queues.list(LINES, "acme", 1)).containsExactly(new Instance(spec, State.FLOWING, null));
+        assertThat(queues.list(LINES, "acme", 1)).containsExactly(new Instance(spec, State.FLOWING, null, 0, 0));
         assertThat(queues.functions()).isEqualTo(Map.of(LINES, Set.of("mentions")));
         queues.remove(LINES, "acme", "a");
         assertThat(queues.functions()).isEmpty();
@@ -219,12 +219,12 @@ abstract class QueueContract<T> extends Scene<T> {
                 .containsExactly(new Behind(late.no(), 0, State.CATCHING_UP, late.change(), 0, null));
         assertThat(store.leases().survey().asked()).hasSize(2);
 
-        Behind parked = new Behind(late.no(), 2, State.PARKED, late.change(), 5, "broken");
-        store.cursors().advance(step(3, new Enqueued(List.of(), List.of(parked), Set.of())));
-        assertThat(queues.behind(queue, 0)).containsExactly(parked);
+        Behind failing = new Behind(late.no(), 2, State.FAILING, late.change(), 5, "broken");
+        store.cursors().advance(step(3, new Enqueued(List.of(), List.of(failing), Set.of())));
+        assertThat(queues.behind(queue, 0)).containsExactly(failing);
         assertThat(queues.list(LINES, EntityRef.DEFAULT_TENANT, 1))
                 .singleElement()
-                .satisfies(one -> assertThat(one.state()).isEqualTo(State.PARKED))
+                .satisfies(one -> assertThat(one.state()).isEqualTo(State.FAILING))
                 .satisfies(one -> assertThat(one.cause()).isEqualTo("broken"));
         store.cursors().advance(step(0, new Enqueued(List.of(), List.of(), Set.of(late.no()))));
         assertThat(queues.behind(queue, 0)).isEmpty();

@@ -92,7 +92,7 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
             database.layout.lost(advance.attachment());
         }
         database.parked.advance(advance, database.clock.instant(), database.entities, database.log);
-        database.queues.advance(advance, database.clock.instant());
+        database.queues.advance(advance, database.clock.instant(), database.entities, database.log);
         publish(forwarded);
     }
 

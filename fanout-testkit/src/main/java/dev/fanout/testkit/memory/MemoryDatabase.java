@@ -174,7 +174,8 @@ public final class MemoryDatabase {
 
     /** Of each entity the lowest version that is parked, waits in the line of a queue's instance, or is kept for its tenant. */
     private Map<Long, Long> waiting() {
-        Map<Long, Long> lowest = EventRow.lowest(Stream.concat(log.ofTenants(), parked.events()));
+        Map<Long, Long> lowest =
+                EventRow.lowest(Stream.concat(log.ofTenants(), Stream.concat(parked.events(), queues.blocks.events())));
         claims.unsettled().forEach(item -> lowest.merge(item.entityNo(), item.version(), Math::min));
         return lowest;
     }

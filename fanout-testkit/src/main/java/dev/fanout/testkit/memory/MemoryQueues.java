@@ -9,6 +9,7 @@ import dev.fanout.Queue.Instance;
 import dev.fanout.Queue.State;
 import dev.fanout.RecordsRemovedException;
 import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.StreamPartition;
@@ -23,16 +24,19 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Instances of queues, as one node reads and changes them. */
 final class MemoryQueues implements Queues {
 
     private final MemoryDatabase database;
     private final Link link;
+    private final Blocks blocks;
 
-    MemoryQueues(MemoryDatabase database, Link link) {
+    MemoryQueues(MemoryDatabase database, Link link, Opened opened) {
         this.database = database;
         this.link = link;
+        this.blocks = new MemoryBlocks(database, link, opened);
     }
 
     @Override
@@ -144,11 +148,20 @@ final class MemoryQueues implements Queues {
                 spec.function(),
                 config == null ? null : new Content(config, null),
                 new Start.Tail());
-        return database.queues
+        long lost = database.queues.lost(row.no());
+        long discarded = database.queues.discarded(row.no());
+        Stream<Instance> behind = database.queues
                 .behind(row.no())
-                .max(Comparator.comparing(Behind::state))
-                .map(behind -> new Instance(stored, behind.state(), behind.cause()))
-                .orElseGet(() -> new Instance(stored, State.FLOWING, null));
+                .map(one -> new Instance(stored, one.state(), one.cause(), lost, discarded));
+        Stream<Instance> blocked = database.queues
+                .blocks
+                .rows(row.no())
+                .map(BlockTable.Row::block)
+                .map(one -> new Instance(
+                        stored, one.parked() ? State.PARKED : State.FAILING, one.cause(), lost, discarded));
+        return Stream.concat(behind, blocked)
+                .max(Comparator.comparing(Instance::state))
+                .orElseGet(() -> new Instance(stored, State.FLOWING, null, lost, discarded));
     }
 
     @Override
@@ -204,5 +217,10 @@ final class MemoryQueues implements Queues {
                     no, Math.min(atMost, database.claims.unsettled(no).size())));
             return depths;
         });
+    }
+
+    @Override
+    public Blocks blocks() {
+        return blocks;
     }
 }

@@ -66,7 +66,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.tenants = new MemoryTenants(database, link, opened);
         this.cursors = new MemoryCursors(database, link, opened);
         this.parked = new MemoryParked(database, link, opened);
-        this.queues = new MemoryQueues(database, link);
+        this.queues = new MemoryQueues(database, link, opened);
         this.claims = new MemoryClaims(database, link, opened);
         this.retention = new MemoryRetention(database, link);
         this.distances = new MemoryDistances(database, link);

@@ -4,6 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Start;
 import dev.fanout.Queue.State;
+import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Queues.Behind;
@@ -34,6 +35,9 @@ final class QueueTable {
     private final Map<Late, Behind> behind = new TreeMap<>(Comparator.comparingInt(Late::attachment)
             .thenComparing(Late::partition)
             .thenComparing(Late::instance));
+    private final Map<Long, Long> lost = new HashMap<>();
+    private final Map<Long, Long> discarded = new HashMap<>();
+    final BlockTable blocks;
     private final Journal journal;
     private final Sequence numbers;
     private final Sequence changes;
@@ -41,6 +45,7 @@ final class QueueTable {
 
     QueueTable(Journal journal) {
         this.journal = journal;
+        this.blocks = new BlockTable(journal);
         this.numbers = journal.sequence(1, Journal.AHEAD);
         this.changes = journal.sequence(1, Journal.AHEAD);
         this.itemNumbers = journal.sequence(1, Journal.AHEAD);
@@ -125,6 +130,20 @@ final class QueueTable {
                 new Row(row.no(), changes.next(), row.queue(), true, row.late(), row.registration()));
     }
 
+    /** Changes an instance, for which an entity is parked no more. */
+    void unparked(long instance, long events) {
+        journal.put(discarded, instance, discarded(instance) + events);
+        instance(instance).ifPresent(row -> put(row.queue(), row.registration()));
+    }
+
+    long lost(long instance) {
+        return lost.getOrDefault(instance, 0L);
+    }
+
+    long discarded(long instance) {
+        return discarded.getOrDefault(instance, 0L);
+    }
+
     void fallBehind(int attachment, int partition, Behind one) {
         journal.put(behind, new Late(attachment, partition, one.instance()), one);
     }
@@ -159,7 +178,7 @@ final class QueueTable {
     }
 
     /** Writes what a step puts into lines. */
-    void advance(Advance step, Instant now) {
+    void advance(Advance step, Instant now, EntityTable entities, LogTable log) {
         StreamPartition at = new StreamPartition(step.attachment().stream(), step.partition());
         int attachment = step.attachment().no();
         step.enqueued().items().forEach(item -> add(at, item, now));
@@ -167,6 +186,25 @@ final class QueueTable {
         step.enqueued()
                 .joined()
                 .forEach(instance -> journal.remove(behind, new Late(attachment, step.partition(), instance)));
+        step.enqueued().lost().forEach((instance, records) -> journal.put(lost, instance, lost(instance) + records));
+        Blocks.Changes changed = step.enqueued().blocks();
+        changed.blocks().stream()
+                .filter(one -> instance(one.instance()).isPresent())
+                .forEach(one -> blocks.put(one, at.partition(), now));
+        changed.undecided().forEach(item -> keep(at, item, entities, log));
+        changed.decided().forEach(blocks::remove);
+    }
+
+    private void keep(StreamPartition at, Item item, EntityTable entities, LogTable log) {
+        if (instance(item.instance()).isPresent()
+                && isNewer(new Delivered(item.instance(), item.entityNo(), item.version()))) {
+            long number = log.at(at.stream(), at.partition(), item.position())
+                    .map(LogTable.Row::tenantSequence)
+                    .orElse(0L);
+            entities.event(item.entityNo(), item.version())
+                    .ifPresent(event -> blocks.add(
+                            item.instance(), new LogTable.Row(item.position(), Instant.EPOCH, event, number)));
+        }
     }
 
     private void add(StreamPartition at, Item item, Instant now) {
@@ -215,6 +253,7 @@ final class QueueTable {
             return rows;
         }
         journal.removeIf(behind, one -> lines.contains(one.instance()));
+        blocks.remove(lines);
         return journal.removeIf(instances, lines::contains, limit);
     }
 

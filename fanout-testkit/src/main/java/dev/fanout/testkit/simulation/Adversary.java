@@ -125,7 +125,8 @@ final class Adversary {
 
     private void seeToParked() {
         String name = child().name();
-        boolean discard = world.random().nextInt(3) == 0;
+        // every instance is expected to get everything
+        boolean discard = world.random().nextInt(3) == 0 && !name.equals(Child.LINES.name());
         cluster.any()
                 .filter(node -> !node.process().isStopped())
                 .ifPresent(node -> world.ask(() -> {

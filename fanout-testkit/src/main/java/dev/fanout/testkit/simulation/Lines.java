@@ -8,6 +8,7 @@ import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
 import dev.fanout.Queue.Depth;
+import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues.Registration;
 import dev.fanout.spi.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -24,6 +25,9 @@ import java.util.TreeMap;
  * each tenant.
  */
 final class Lines {
+
+    /** A filter function of the queue, and one of some instances: it passes all, unless it fails. */
+    static final String FICKLE = "fickle";
 
     private static final Duration BOUND = Duration.ofMinutes(5);
     private static final Duration LOOK = Duration.ofMillis(100);
@@ -48,8 +52,8 @@ final class Lines {
     }
 
     private void begin(String tenant) {
-        register(InstanceSpec.of(tenant, "all").inFlight(4));
-        register(InstanceSpec.of(tenant, SLOW).depthLimit(SHORT));
+        register(InstanceSpec.of(tenant, "all").inFlight(4).filter(FICKLE));
+        register(InstanceSpec.of(tenant, SLOW).depthLimit(SHORT).filter(FICKLE));
         for (Policy policy : Policy.values()) {
             InstanceSpec late = InstanceSpec.of(tenant, "late-" + policy)
                     .policy(policy)
@@ -91,6 +95,12 @@ final class Lines {
                 world.options().has(Fault.RETENTION) || world.options().has(Fault.HOLES);
         long end = world.now() + (mayMiss ? Duration.ofSeconds(10) : BOUND).toNanos();
         while (!missing().isEmpty() && world.now() < end) {
+            store.leases()
+                    .survey()
+                    .layout()
+                    .attachment(Child.LINES.name())
+                    .ifPresent(queue -> store.parked().request(queue, Optional.empty(), Wish.REQUEUE));
+            instances.values().forEach(this::requeue);
             world.pass(LOOK);
             world.throwIfBroken();
         }
@@ -101,6 +111,12 @@ final class Lines {
         });
         instances.values().forEach(this::checkOrder);
         world.throwIfBroken();
+    }
+
+    private void requeue(InstanceSpec instance) {
+        store.queues()
+                .blocks()
+                .unpark(Child.LINES.name(), instance.tenant(), instance.id(), Optional.empty(), Wish.REQUEUE);
     }
 
     /** How many events have not come to each instance, below zero where one has come twice. */

@@ -52,6 +52,9 @@ final class Node {
         if (world.options().children().contains(Child.COPIER)) {
             builder.stream(Child.COPIES, s -> stream(s, 1));
         }
+        SimulatedChild lines = new SimulatedChild(world, process, witness, Child.LINES, 0);
+        builder.filter(Lines.FICKLE, event -> lines.passes(event, 0.05))
+                .instanceFilter(Lines.FICKLE, config -> event -> lines.passes(event, 0.3));
         children.forEach(child -> builder.child(child.name(), spec -> spec(child, spec)));
     }
 
@@ -69,7 +72,7 @@ final class Node {
             case SELF_GATED -> spec.selfGated(simulated);
             case TRANSACTIONAL -> spec.transactional(simulated);
             case STREAM -> spec.stream(Child.COPIES);
-            case QUEUE -> spec.queue();
+            case QUEUE -> spec.queue().filter(Lines.FICKLE);
         };
         spec = child.fromBeginning() ? spec.fromBeginning() : spec;
         spec = child.evenOnly() ? spec.filter(Filter.type(Child.EVEN)) : spec;

@@ -105,6 +105,15 @@ final class SimulatedChild implements Projection, TransactionalProjection<Memory
         return apply(new Call(event, tx, driverOf(event)));
     }
 
+    /** A filter function that lets all through, and fails with some probability. */
+    boolean passes(Event event, double failing) {
+        if (world.chance(Fault.FAILING_CHILDREN, failing)) {
+            new Call(event, null, driverOf(event)).fail();
+            throw new IllegalStateException("a hiccup");
+        }
+        return true;
+    }
+
     private @Nullable Driver driverOf(Event event) {
         return witness.driver(child.name(), generation, world.model().published.partition(child, event));
     }

@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
+import dev.fanout.EntityRef;
+import dev.fanout.ParkedEntity;
 import dev.fanout.Queue.Instance;
+import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 
@@ -16,7 +22,7 @@ import java.util.Set;
  * @param queues the instances
  * @param connection the connection
  */
-record UnreliableQueues(Queues queues, Connection connection) implements Queues {
+record UnreliableQueues(Queues queues, Connection connection) implements Queues, Blocks {
 
     @Override
     public OptionalInt register(String queue, List<Registration> instances) {
@@ -56,5 +62,30 @@ record UnreliableQueues(Queues queues, Connection connection) implements Queues 
     @Override
     public long horizon(Layout.Attachment attachment, int partition) {
         return connection.read(() -> queues.horizon(attachment, partition));
+    }
+
+    @Override
+    public Blocks blocks() {
+        return this;
+    }
+
+    @Override
+    public List<Block> of(String queue, int partition) {
+        return connection.read(() -> queues.blocks().of(queue, partition));
+    }
+
+    @Override
+    public List<LogRecord> undecided(long instance, long entityNo, long after, int limit, long bytes) {
+        return connection.read(() -> queues.blocks().undecided(instance, entityNo, after, limit, bytes));
+    }
+
+    @Override
+    public List<ParkedEntity> parked(String queue, String tenant, String id, int limit) {
+        return connection.read(() -> queues.blocks().parked(queue, tenant, id, limit));
+    }
+
+    @Override
+    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish wish) {
+        return connection.write(() -> queues.blocks().unpark(queue, tenant, id, entity, wish));
     }
 }

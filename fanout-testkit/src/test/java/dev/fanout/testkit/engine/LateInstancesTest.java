@@ -11,6 +11,7 @@ import dev.fanout.Queue;
 import dev.fanout.Queue.Instance;
 import dev.fanout.Queue.State;
 import dev.fanout.spi.Appends;
+import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Queues;
@@ -117,6 +118,11 @@ class LateInstancesTest extends ThreadedScene {
         @Override
         public List<Subscription> changes(String queue, long since, int limit) {
             return queues.changes(queue, since, limit);
+        }
+
+        @Override
+        public Blocks blocks() {
+            return queues.blocks();
         }
 
         @Override

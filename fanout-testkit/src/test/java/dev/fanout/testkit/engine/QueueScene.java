@@ -8,6 +8,8 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Queue;
 import dev.fanout.Queue.Instance;
+import dev.fanout.Settings;
+import dev.fanout.spi.Store;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
@@ -24,6 +26,7 @@ import java.util.function.UnaryOperator;
 abstract class QueueScene {
 
     static final String QUEUE = "reviews";
+    static final Duration UNDECIDED = Duration.ofMinutes(3);
 
     /** The name of a function for the queue, and of one for instances. It passes all but events of the type "unwanted". */
     static final String ASKS = "asks";
@@ -33,6 +36,7 @@ abstract class QueueScene {
             MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.parse("2026-01-01T00:00:00Z")));
     final Set<String> broken = new HashSet<>();
     final List<String> shown = new ArrayList<>();
+    Duration kept = Duration.ofMinutes(10);
     boolean down;
     Fanout<MemoryTransaction> fanout;
     Queue queue;
@@ -42,8 +46,11 @@ abstract class QueueScene {
         if (fanout != null) {
             fanout.close();
         }
-        fanout = Fanout.builder(database.connect(time.another())).stream(
-                        "assets", s -> s.entities("asset").retention(Duration.ofHours(2)))
+        fanout = Fanout.builder(connect())
+                .settings(Settings.defaults()
+                        .retentionFloor(Duration.ofMinutes(1))
+                        .undecidedFor(UNDECIDED))
+                .stream("assets", s -> s.entities("asset").retention(kept))
                 .child(QUEUE, c -> more.apply(c.of("assets").queue()))
                 .filter(ASKS, this::ask)
                 .instanceFilter(ASKS, config -> this::ask)
@@ -51,6 +58,10 @@ abstract class QueueScene {
         queue = fanout.queue(QUEUE);
         fanout.start();
         time.pass(Duration.ofSeconds(3));
+    }
+
+    Store<MemoryTransaction> connect() {
+        return database.connect(time.another());
     }
 
     void start() {

@@ -182,7 +182,8 @@ class QueueTest extends ThreadedScene {
     }
 
     @Test
-    void an_instance_whose_function_fails_is_set_aside_alone_and_goes_on_when_it_is_changed() throws Exception {
+    void an_instance_whose_function_fails_is_alone_with_that_and_goes_on_when_it_is_changed_and_requeued()
+            throws Exception {
         Fanout<MemoryTransaction> fanout =
                 queueing(builder -> undecided(builder).instanceFilter("holds", config -> {
                     String wanted = String.valueOf(config.as(String.class));
@@ -212,6 +213,7 @@ class QueueTest extends ThreadedScene {
                         .toList());
 
         queue.register(InstanceSpec.of("bad").filter("holds").config("4"));
+        queue.parked("bad").requeue();
         await().atMost(LONG).until(() -> line("bad").size() == 4);
         assertThat(line("bad")).containsExactly("1/1", "1/2", "1/3", "1/5");
         await().atMost(LONG).until(() -> state(queue, "bad") == State.FLOWING);

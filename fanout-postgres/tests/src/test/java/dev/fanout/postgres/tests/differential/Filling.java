@@ -2,6 +2,9 @@
 package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.Queue.State;
+import dev.fanout.spi.Blocks;
+import dev.fanout.spi.Blocks.Block;
+import dev.fanout.spi.Blocks.Decided;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
@@ -13,13 +16,16 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 
 /** Makes up what a step of the queue's cursor puts into lines, and which instances are behind from then on. */
 final class Filling {
 
-    private static final List<State> BEHIND = List.of(State.CATCHING_UP, State.SATURATED, State.FAILING, State.PARKED);
+    private static final List<State> BEHIND = List.of(State.CATCHING_UP, State.SATURATED, State.FAILING);
+
+    private static final String CAUSE = "its function is broken";
 
     private final Side<?> side;
     private final Random random;
@@ -62,13 +68,33 @@ final class Filling {
         }
         items.sort(Comparator.comparingLong(Item::position));
         List<Behind> behind = random.nextInt(4) == 0 ? List.of(behind(all, to)) : List.of();
-        return new Enqueued(items, behind, random.nextInt(3) == 0 ? joined(attachment, partition, behind) : Set.of());
+        Set<Long> joined = random.nextInt(3) == 0 ? joined(attachment, partition, behind) : Set.of();
+        Map<Long, Long> lost = random.nextInt(5) == 0 ? Map.of(all.get(0).no(), 2L) : Map.of();
+        List<Item> undecided =
+                items.stream().filter(item -> random.nextInt(5) == 0).toList();
+        items.removeAll(undecided);
+        return new Enqueued(items, behind, joined, blocks(undecided, partition), lost);
+    }
+
+    /** Functions fail for some events, and what was undecided before is decided now and then. */
+    private Blocks.Changes blocks(List<Item> undecided, int partition) {
+        boolean parked = random.nextBoolean();
+        long upTo = List.of(0L, 0L, 1L, Decided.ALL).get(random.nextInt(4));
+        return new Blocks.Changes(
+                undecided.stream()
+                        .map(one -> new Block(one.instance(), one.entityNo(), 2, parked, CAUSE))
+                        .distinct()
+                        .toList(),
+                undecided,
+                side.store.queues().blocks().of(World.QUEUE, partition).stream()
+                        .map(one -> new Decided(one.instance(), one.entityNo(), upTo))
+                        .toList());
     }
 
     private Behind behind(List<Subscription> all, Cursor to) {
         Subscription one = all.get(random.nextInt(all.size()));
         State state = BEHIND.get(random.nextInt(BEHIND.size()));
-        String cause = state == State.FAILING || state == State.PARKED ? "its function is broken" : null;
+        String cause = state == State.FAILING ? CAUSE : null;
         return new Behind(
                 one.no(), random.nextInt((int) to.position() + 1), state, one.change(), random.nextInt(3), cause);
     }

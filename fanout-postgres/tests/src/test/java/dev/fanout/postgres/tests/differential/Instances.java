@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
+import dev.fanout.EntityRef;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
+import dev.fanout.ParkedEntity;
 import dev.fanout.Queue.Instance;
+import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.Queues;
 import dev.fanout.spi.Queues.Behind;
 import dev.fanout.spi.Queues.Registration;
 import dev.fanout.spi.Queues.Subscription;
@@ -14,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -27,9 +33,10 @@ final class Instances {
     private Instances() {}
 
     static Operation draw(Dice dice) {
-        return switch (dice.below(5)) {
+        return switch (dice.below(6)) {
             case 0 -> new Remove(dice.pick(World.INSTANCES));
             case 1, 2 -> new Look();
+            case 3 -> new Unpark(dice.pick(World.INSTANCES), dice.coin(), dice.pick(List.of(Wish.values())));
             default ->
                 new Register(World.INSTANCES.stream()
                         .filter(name -> dice.coin())
@@ -97,6 +104,24 @@ final class Instances {
         }
     }
 
+    /** Lists what is parked for one, and asks for all of it or for the first. */
+    record Unpark(String name, boolean all, Wish wish) implements Operation {
+
+        @Override
+        public <T> String on(Side<T> side) {
+            InstanceSpec spec = World.spec(name);
+            Blocks blocks = side.store.queues().blocks();
+            List<ParkedEntity> parked = new ArrayList<>(blocks.parked(World.QUEUE, spec.tenant(), spec.id(), ALL));
+            parked.sort(Comparator.comparing(one -> one.entity().toString()));
+            Optional<EntityRef> meant =
+                    parked.stream().map(ParkedEntity::entity).findFirst().filter(first -> !all);
+            return parked.stream()
+                            .map(one -> List.of(one.entity(), one.version(), one.attempts(), one.waiting()))
+                            .toList()
+                    + " unparked " + blocks.unpark(World.QUEUE, spec.tenant(), spec.id(), meant, wish) + changes(side);
+        }
+    }
+
     /** Reads what has changed since the last time. Of those that change together any may have the lower number. */
     private static String changes(Side<?> side) {
         List<Subscription> changes = side.store.queues().changes(World.QUEUE, side.lines.change(), ALL);
@@ -127,16 +152,44 @@ final class Instances {
                             .map(Look::words)
                             .collect(Collectors.joining())
                     + "\n    " + side.store.queues().functions()
-                    + behind(side)
+                    + behind(side) + blocked(side)
                     + "\n    up to 3 wait: " + depths(side);
         }
 
         private static String words(Instance one) {
             InstanceSpec spec = one.spec();
             return "\n    " + World.instance(spec.tenant(), spec.id()) + " " + one.state() + " " + one.cause() + " "
-                    + spec.policy() + " " + spec.inFlight() + " up to " + spec.depthLimit() + " of " + spec.filter()
+                    + one.lost() + " lost " + one.discarded() + " discarded " + spec.policy() + " " + spec.inFlight()
+                    + " up to " + spec.depthLimit() + " of " + spec.filter()
                     + " by " + spec.function() + " "
                     + (spec.config() == null ? "" : spec.config().json());
+        }
+
+        private static String blocked(Side<?> side) {
+            Queues queues = side.store.queues();
+            return IntStream.range(0, World.partitionsOf(World.QUEUE))
+                    .mapToObj(partition -> "\n    horizon "
+                            + queues.horizon(side.book.attachment(World.QUEUE, true), partition) + ", blocked "
+                            + queues.blocks().of(World.QUEUE, partition).stream()
+                                    .map(one -> words(one, side))
+                                    .sorted()
+                                    .toList())
+                    .collect(Collectors.joining());
+        }
+
+        private static String words(Blocks.Block one, Side<?> side) {
+            return side.lines.name(one.instance()) + " " + side.book.entity(one.entityNo()) + " " + one.parked()
+                    + side
+                            .store
+                            .queues()
+                            .blocks()
+                            .undecided(one.instance(), one.entityNo(), 0, 2, Long.MAX_VALUE)
+                            .stream()
+                            .map(record -> List.of(
+                                    record.position(),
+                                    record.event().version(),
+                                    record.event().tenantSequence()))
+                            .toList();
         }
 
         private static String behind(Side<?> side) {

@@ -2,6 +2,7 @@
 package dev.fanout.postgres.tests.opening;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Fanout;
 import dev.fanout.postgres.tests.kit.Books;
@@ -36,6 +37,10 @@ class ProcessesStartTogetherTest {
             processes.forEach(process -> process.awaitLine("ready", LIMIT));
             processes.forEach(process -> process.send("go"));
             processes.forEach(process -> process.awaitLine("started", LIMIT));
+            // a start does not wait for a database that is slow to answer
+            await().atMost(LIMIT)
+                    .ignoreExceptions()
+                    .until(() -> database.number("select count(*) from fanout.node") >= PROCESSES);
             assertThat(database.number("select count(*) - count(distinct version) from fanout.flyway_schema_history"))
                     .as("migrations run once")
                     .isZero();

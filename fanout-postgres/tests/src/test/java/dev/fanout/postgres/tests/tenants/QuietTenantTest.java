@@ -2,13 +2,17 @@
 package dev.fanout.postgres.tests.tenants;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
+import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
+import dev.fanout.Queue;
 import dev.fanout.postgres.tests.kit.Books;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -22,7 +26,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,8 +44,8 @@ class QuietTenantTest {
     private static final int CALLS = 15;
     private static final int NOISE = 1_000;
 
-    /** Promised are two, and that is what it comes to; the third is for a busy machine. */
-    private static final int MOST = 3;
+    /** Promised are two, which {@code -Dfanout.times=2} demands; the third is for a build, where other tests take the processors. */
+    private static final int MOST = Integer.getInteger("fanout.times", 3);
 
     /** What the projection takes for an event: a short call of another service. With less, a busy machine takes part in the figure. */
     private static final int MILLIS = Integer.getInteger("fanout.effect", 10);
@@ -55,11 +61,15 @@ class QuietTenantTest {
 
     @Test
     void an_event_hardly_waits_for_the_backlog_of_another_tenant(TestDatabase database) throws Exception {
+        compare(database, pool -> Engines.started(pool, this::tell));
+    }
+
+    private void compare(TestDatabase database, Function<DataSource, Fanout<Connection>> engine) throws Exception {
         database.execute("drop schema if exists fanout cascade");
         List<Long> alone = new ArrayList<>();
         List<Long> beside = new ArrayList<>();
         try (HikariDataSource pool = database.pool(6);
-                Fanout<Connection> fanout = Engines.started(pool, this::tell)) {
+                Fanout<Connection> fanout = engine.apply(pool)) {
             call(fanout);
             for (int round = 1; round <= ROUNDS; round++) {
                 alone.addAll(call(fanout));
@@ -68,6 +78,8 @@ class QuietTenantTest {
                 assertThat(noise.get()).as("events of the noisy tenant by then").isLessThan(round * NOISE);
                 measuring = false;
                 new Books(database).awaitDrained();
+                await().atMost(Engines.PATIENCE)
+                        .until(() -> database.number("select count(*) from fanout.queue_item") == 0);
                 measuring = true;
             }
         }
@@ -81,14 +93,42 @@ class QuietTenantTest {
                 .isLessThan(MOST * median(alone));
     }
 
+    @Test
+    void an_item_hardly_waits_for_what_a_queue_has_to_fan_out_for_another_tenant(TestDatabase database)
+            throws Exception {
+        compare(database, pool -> {
+            Fanout<Connection> fanout = Engines.on(pool)
+                    .child("lines", child -> child.of(Engines.STREAM).queue())
+                    .instanceFilter("asks", config -> this::work)
+                    .build();
+            Queue queue = fanout.queue("lines");
+            queue.register(List.of(
+                    InstanceSpec.of("noisy", "a").inFlight(NOISE).filter("asks"),
+                    InstanceSpec.of("quiet", "a").filter("asks")));
+            fanout.start();
+            queue.consume(ConsumerSpec.of(item -> note(item.event())).concurrency(2));
+            return fanout;
+        });
+    }
+
     private Outcome tell(Event event) {
+        work(event);
+        return note(event);
+    }
+
+    private boolean work(Event event) {
         if (measuring) {
             LockSupport.parkNanos(EFFECT);
         }
+        if (event.entity().tenant().equals("noisy")) {
+            noise.incrementAndGet();
+        }
+        return true;
+    }
+
+    private Outcome note(Event event) {
         if (event.entity().tenant().equals("quiet")) {
             told.add(System.nanoTime());
-        } else {
-            noise.incrementAndGet();
         }
         return Outcome.applied();
     }

@@ -1,0 +1,14 @@
+-- Keeps events of entities that are blocked for instances.
+-- Parameters: 1 stream · 2 partition · 3 positions (bigint[]) · 4 instances (bigint[]) · 5 entity numbers (bigint[]) · 6 versions (bigint[])
+-- Reads: queue_instance, queue_block, queue_delivered and log, one probe each per event · Writes: queue_undecided · Locks: the new rows
+-- MUST follow block-entities.sql in its transaction. MUST leave out what the instance has got: the ledger may have forgotten that by the
+-- time that it is decided.
+insert into ${schema}.queue_undecided (tenant_seq, position, instance, entity_no, version)
+select (select l.tenant_seq from ${schema}.log l where l.stream = ? and l.partition = ? and l.position = n.position),
+       n.position, n.instance, n.entity_no, n.version
+  from unnest(?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[]) n (position, instance, entity_no, version)
+  join ${schema}.queue_instance i on i.no = n.instance and i.removed_at is null
+  join ${schema}.queue_block b on b.instance = n.instance and b.entity_no = n.entity_no
+ where not exists (select from ${schema}.queue_delivered d
+                    where d.instance = n.instance and d.entity_no = n.entity_no and d.version >= n.version)
+on conflict do nothing

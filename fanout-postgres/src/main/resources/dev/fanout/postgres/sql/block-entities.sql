@@ -1,0 +1,10 @@
+-- Notes for which entities the functions of instances have failed, with the step of their queue's cursor.
+-- Parameters: 1 partition · 2 instances (bigint[]) · 3 entities (bigint[]) · 4 attempts (integer[]) · 5 parked (boolean[]) · 6 causes (text[])
+-- Reads: queue_instance by primary key · Writes: queue_block · Locks: those rows
+-- MUST follow advance-many.sql and lock-lines.sql in its transaction.
+insert into ${schema}.queue_block (partition, instance, entity_no, attempts, parked, cause, queue, tenant)
+select ?::integer, n.instance, n.entity_no, n.attempts, n.parked, n.cause, i.queue, i.tenant
+  from unnest(?::bigint[], ?::bigint[], ?::integer[], ?::boolean[], ?::text[]) n (instance, entity_no, attempts, parked, cause)
+  join ${schema}.queue_instance i on i.no = n.instance and i.removed_at is null
+on conflict (instance, entity_no) do update
+   set attempts = excluded.attempts, parked = excluded.parked, cause = excluded.cause, tried_at = excluded.tried_at

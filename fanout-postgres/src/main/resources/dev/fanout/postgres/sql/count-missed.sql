@@ -1,0 +1,8 @@
+-- Adds to the records that instances have lost, with the step that moves them past those.
+-- Parameters: 1 instances (bigint[]) · 2 how many more (bigint[])
+-- Writes: queue_instance by primary key · Locks: those rows
+-- MUST follow advance-many.sql and lock-lines.sql in its transaction.
+update ${schema}.queue_instance i
+   set lost = i.lost + n.records
+  from unnest(?::bigint[], ?::bigint[]) n (instance, records)
+ where i.no = n.instance

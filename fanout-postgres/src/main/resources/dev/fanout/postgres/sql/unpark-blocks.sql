@@ -1,0 +1,24 @@
+-- Hands entities that are parked for an instance back to their owners, with their undecided events or without.
+-- Parameters: 1 instance · 2 tenant · 3 type · 4 id of the entity (null: all) · 5 whether the events are discarded
+-- Returns how many entities these are.
+-- Reads: entity by primary key · Writes: queue_block, queue_undecided, queue_instance · Locks: those rows
+-- MUST follow lock-instance.sql in its transaction: the number of the change, by which owners hear of it, is drawn under the queue's lock.
+with asked as materialized (
+    select ?::bigint as instance, ?::text as tenant, ?::text as type, ?::text as id, ?::boolean as discard
+), back as (
+    update ${schema}.queue_block b
+       set parked = false
+      from asked a
+     where b.instance = a.instance and b.parked
+       and (a.id is null or (a.tenant, a.type, a.id) = (select t.tenant, t.type, t.id from ${schema}.entity t where t.no = b.entity_no))
+    returning b.instance, b.entity_no, a.discard
+), gone as (
+    delete from ${schema}.queue_undecided u using back b
+     where b.discard and u.instance = b.instance and u.entity_no = b.entity_no
+    returning u.version
+), changed as (
+    update ${schema}.queue_instance i
+       set change = pg_catalog.nextval('${schema}.queue_change'), discarded = i.discarded + (select count(*) from gone)
+     where i.no = (select min(b.instance) from back b)
+)
+select count(*) from back

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.memory;
+
+import dev.fanout.EntityRef;
+import dev.fanout.ParkedEntity;
+import dev.fanout.spi.Blocks;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Parked.Wish;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Entities that are blocked for instances of queues, as one node reads them and asks for them. */
+record MemoryBlocks(MemoryDatabase database, Link link, Opened opened) implements Blocks {
+
+    @Override
+    public List<Block> of(String queue, int partition) {
+        return link.read(() -> {
+            Set<Long> instances =
+                    database.queues.instances(queue).map(QueueTable.Row::no).collect(Collectors.toSet());
+            return table().rows()
+                    .filter(row -> row.partition() == partition)
+                    .map(BlockTable.Row::block)
+                    .filter(block -> instances.contains(block.instance()))
+                    .toList();
+        });
+    }
+
+    @Override
+    public List<LogRecord> undecided(long instance, long entityNo, long after, int limit, long bytes) {
+        return link.read(() -> table().find(instance, entityNo).stream()
+                .flatMap(row -> LogTable.upTo(row.events().tailMap(after, false).values(), limit, bytes).stream())
+                .map(row -> row.record(opened.codec()))
+                .toList());
+    }
+
+    @Override
+    public List<ParkedEntity> parked(String queue, String tenant, String id, int limit) {
+        return link.read(() -> parked(queue, tenant, id)
+                .sorted(Comparator.comparing(BlockTable.Row::triedAt))
+                .limit(limit)
+                .filter(row -> !row.events().isEmpty())
+                .map(MemoryBlocks::listed)
+                .toList());
+    }
+
+    private Stream<BlockTable.Row> parked(String queue, String tenant, String id) {
+        return database.queues.find(queue, tenant, id).stream()
+                .flatMap(one -> table().rows(one.no()))
+                .filter(row -> row.block().parked());
+    }
+
+    private static ParkedEntity listed(BlockTable.Row row) {
+        EventRow first = row.events().firstEntry().getValue().event();
+        return new ParkedEntity(
+                first.entity(),
+                first.version(),
+                first.facts().id(),
+                row.block().cause(),
+                row.block().attempts(),
+                row.triedAt(),
+                row.triedAt(),
+                row.events().size());
+    }
+
+    @Override
+    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish wish) {
+        return link.write(() -> {
+            List<BlockTable.Row> meant = parked(queue, tenant, id)
+                    .filter(row -> entity.isEmpty()
+                            || entity.equals(database.entities.name(row.block().entityNo())))
+                    .toList();
+            meant.forEach(
+                    row -> database.queues.unparked(row.block().instance(), table().unpark(row, wish == Wish.DISCARD)));
+            return (long) meant.size();
+        });
+    }
+
+    private BlockTable table() {
+        return database.queues.blocks;
+    }
+}
