@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param outcomes of the first so many events, up to the first that is not acknowledged
  * @param whole whether it failed as a whole, so that its outcome says nothing of the event that it stands for
  */
-record Answers(List<Outcome> outcomes, boolean whole) {
+public record Answers(List<Outcome> outcomes, boolean whole) {
 
     /** Checks the answers of a call that returned. */
     static Answers of(List<Event> handed, @Nullable List<Outcome> answered) {
@@ -42,7 +42,7 @@ record Answers(List<Outcome> outcomes, boolean whole) {
     }
 
     /** How many were acknowledged. */
-    int acknowledged() {
+    public int acknowledged() {
         return refusal() == null ? outcomes.size() : outcomes.size() - 1;
     }
 
@@ -65,7 +65,7 @@ record Answers(List<Outcome> outcomes, boolean whole) {
     }
 
     /** Says why, for people. */
-    static String why(Outcome refusal) {
+    public static String why(Outcome refusal) {
         if (refusal instanceof Outcome.Park park) {
             return park.why();
         }

@@ -43,6 +43,23 @@ public interface Delivery<T> {
         return Next.ON_SIGNAL;
     }
 
+    /** Makes deliveries that need more of a cursor than its events, one for each partition. */
+    interface Maker {
+
+        /**
+         * Makes one.
+         *
+         * @param <T> the transaction handle of the store
+         * @param passing the child's filter
+         * @param handler watches over user code
+         * @param ledger where the cursor stands
+         * @param sources where it reads and writes
+         * @param platform the clock
+         * @return the delivery
+         */
+        <T> Delivery<T> make(Passing passing, Handler handler, Ledger<T> ledger, Sources<T> sources, Platform platform);
+    }
+
     /**
      * Events that were handed over together.
      *

@@ -27,7 +27,7 @@ public record Drive<T>(
         Passing passing,
         Health health,
         @Nullable Routing routing,
-        @Nullable Lines lines,
+        Delivery.@Nullable Maker lines,
         int incarnation) {
 
     boolean latestOnly() {
@@ -36,7 +36,7 @@ public record Drive<T>(
 
     Delivery<T> delivery(Sources<T> sources, Handler handler, Ledger<T> ledger, Platform platform) {
         if (lines != null) {
-            return new QueueDelivery<>(lines, passing, handler, ledger, sources, platform);
+            return lines.make(passing, handler, ledger, sources, platform);
         }
         if (routing != null) {
             return Delivery.forward();

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  * interrupted ({@link Watch}). Code that ignores the interrupt keeps its thread and the child's partition until it returns,
  * since nobody can know what it still writes; everything else goes on.
  */
-final class Handler {
+public final class Handler {
 
     private final Platform platform;
     private final Duration timeout;
@@ -78,7 +78,7 @@ final class Handler {
     }
 
     /** Watches over other calls that this thread makes. */
-    Watch watch() {
+    public Watch watch() {
         return new Watch(platform, timeout, () -> Watch.FOREVER, reports);
     }
 }

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  *
  * <p>States of an entity: flowing → held (tried again after pauses that grow) → flowing, or parked.
  */
-final class Held {
+public final class Held {
 
     private final Health health;
     private final Settings settings;
@@ -68,14 +68,14 @@ final class Held {
      * @param settings the numbers
      * @param backoff how pauses grow
      */
-    Held(Health health, Settings settings, Backoff backoff) {
+    public Held(Health health, Settings settings, Backoff backoff) {
         this.health = health;
         this.settings = settings;
         this.backoff = backoff;
     }
 
     /** The entities that are left alone now. */
-    Set<Long> waiting(long now) {
+    public Set<Long> waiting(long now) {
         return failing.entrySet().stream()
                 .filter(one -> one.getValue().retryAt - now > 0)
                 .map(Map.Entry::getKey)
@@ -97,7 +97,7 @@ final class Held {
     }
 
     /** Notes that an event failed, and returns how often it has. */
-    int failed(LogRecord record, Outcome refusal, long now) {
+    public int failed(LogRecord record, Outcome refusal, long now) {
         // of a child that wants the latest only, another event may be the one that fails
         Failing known = failing.computeIfAbsent(
                 record.entityNo(), first -> new Failing(record, now, health.successes(), refusal));
@@ -111,13 +111,13 @@ final class Held {
     }
 
     /** Notes that an event of an entity succeeded. */
-    void succeeded(long entity) {
+    public void succeeded(long entity) {
         health.succeeded();
         failing.remove(entity);
     }
 
     /** Holds an entity no more, though nothing of it succeeded. */
-    void drop(long entity) {
+    public void drop(long entity) {
         failing.remove(entity);
     }
 
@@ -142,7 +142,7 @@ final class Held {
     }
 
     /** Takes out one entity, if another attempt is not worth while. */
-    boolean takeIfPoison(long entity, long now, boolean alone) {
+    public boolean takeIfPoison(long entity, long now, boolean alone) {
         Failing one = failing.get(entity);
         return one != null && isPoison(one, now, alone, false) && failing.remove(entity, one);
     }
@@ -162,7 +162,7 @@ final class Held {
      * How long until the first of those that wait is to be tried again. MUST leave out those whose time has come: where that of
      * one is beyond the slab, nobody can try it, and a cursor that went on at once would turn in circles.
      */
-    Optional<Duration> next(long now) {
+    public Optional<Duration> next(long now) {
         return failing.values().stream()
                 .map(one -> one.retryAt - now)
                 .filter(left -> left > 0)

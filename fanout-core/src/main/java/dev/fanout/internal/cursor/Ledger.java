@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the transaction handle of the store
  */
-final class Ledger<T> {
+public final class Ledger<T> {
 
     private final Lease lease;
     private final Attachment attachment;
@@ -52,7 +52,7 @@ final class Ledger<T> {
     }
 
     /** Where the cursor stands, read where it is not remembered. */
-    Cursor at() {
+    public Cursor at() {
         Cursor known = at;
         if (known == null) {
             known = cursors.cursor(attachment, partition);
@@ -63,7 +63,7 @@ final class Ledger<T> {
     }
 
     /** The partition whose cursor it is. */
-    int partition() {
+    public int partition() {
         return partition;
     }
 
@@ -73,7 +73,7 @@ final class Ledger<T> {
     }
 
     /** Where entities stand. */
-    Map<Long, Gate> gates(Collection<Long> entities) {
+    public Map<Long, Gate> gates(Collection<Long> entities) {
         return gates.of(entities, unknown -> cursors.gates(attachment, unknown));
     }
 
@@ -130,23 +130,23 @@ final class Ledger<T> {
     }
 
     /** Another number after each time that everything was forgotten: whoever remembers more of the store forgets it, too. */
-    int memory() {
+    public int memory() {
         return memory;
     }
 
     /** A step that moves nothing, for what is written beside the cursor. */
-    Advance standing() {
+    public Advance standing() {
         return step(at().position(), Counts.NONE, Map.of(), Parking.NONE, List.of(), Optional.empty());
     }
 
     /** Writes a step, and takes it in. */
-    void write(Advance step) {
+    public void write(Advance step) {
         writeOnly(step);
         written(step);
     }
 
     /** Writes a step. Where that is refused since the attachment is over, whoever comes after is to know what was delivered. */
-    void writeOnly(Advance step) {
+    public void writeOnly(Advance step) {
         try {
             cursors.advance(step);
         } catch (FencedException stale) {

@@ -10,7 +10,7 @@ import java.time.Duration;
  * <p>What a step takes whatever its size, such as the refresh of an index or a commit on a busy disk, is not counted: taking less would
  * not shorten it, and at last each record would pay for it alone. Two steps of different size tell how much that is.
  */
-final class Pace {
+public final class Pace {
 
     private static final long GOAL = Duration.ofSeconds(1).toNanos();
 
@@ -32,23 +32,23 @@ final class Pace {
      * @param mostBytes how many bytes a step takes at most
      * @param first how many records the first step takes
      */
-    Pace(int mostRecords, int mostBytes, int first) {
+    public Pace(int mostRecords, int mostBytes, int first) {
         this.mostRecords = mostRecords;
         this.mostBytes = mostBytes;
         this.records = Math.min(first, mostRecords);
         this.bytes = mostBytes;
     }
 
-    int records() {
+    public int records() {
         return records;
     }
 
-    int bytes() {
+    public int bytes() {
         return bytes;
     }
 
     /** Notes how long a step took that took {@code count} records. */
-    void took(int count, long nanos) {
+    public void took(int count, long nanos) {
         bytes = (int) Math.min(2L * bytes, mostBytes);
         compare(count, nanos);
         long own = nanos - fixed;
@@ -81,7 +81,7 @@ final class Pace {
     }
 
     /** By an eighth, since each try may cost the server a second. */
-    void slower() {
+    public void slower() {
         records = Math.max(records / 8, 1);
         bytes = Math.max(bytes / 8, 1);
     }

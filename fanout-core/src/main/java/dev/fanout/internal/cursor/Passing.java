@@ -23,7 +23,7 @@ public record Passing(@Nullable Filter words, @Nullable Predicate<Event> functio
     }
 
     /** Whether what is declared in words lets an event through: our code, which always returns. */
-    boolean passesWords(Event event) {
+    public boolean passesWords(Event event) {
         return words == null || words.passes(event);
     }
 

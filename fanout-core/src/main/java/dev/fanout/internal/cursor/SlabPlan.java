@@ -24,10 +24,10 @@ import java.util.Set;
  * whose entity is parked queues up behind the parked ones. The cursor may stand behind the last record that is settled, with
  * none before it that is not; what is settled further on is remembered by its gate.
  */
-final class SlabPlan {
+public final class SlabPlan {
 
     /** A record that is to be delivered, with its place in the slab. */
-    record Due(int index, LogRecord record) {
+    public record Due(int index, LogRecord record) {
 
         Event event() {
             return record.event();
@@ -161,7 +161,7 @@ final class SlabPlan {
     }
 
     /** Takes in what the projection said of events that it was handed in this order, up to the first that it refused. */
-    void settle(List<Due> handed, List<Outcome> outcomes) {
+    public void settle(List<Due> handed, List<Outcome> outcomes) {
         for (int n = 0; n < Math.min(handed.size(), outcomes.size()); n++) {
             Outcome outcome = outcomes.get(n);
             if (!outcome.acknowledged()) {

@@ -308,7 +308,7 @@ public final class Slabs {
     }
 
     /** The records up to the first hole: only what is dense may stand in one slab. */
-    static List<LogRecord> dense(List<LogRecord> records) {
+    public static List<LogRecord> dense(List<LogRecord> records) {
         for (int i = 1; i < records.size(); i++) {
             if (records.get(i).position() != records.get(i - 1).position() + 1) {
                 return records.subList(0, i);

@@ -4,7 +4,7 @@ package dev.fanout.internal.cursor;
 import dev.fanout.spi.Cursors.Advance;
 
 /** The steps in which what a delivery settles is written. */
-interface Steps {
+public interface Steps {
 
     /** Looks up what the next step needs: it is made while a delivery holds a connection, and there may be no other. */
     void prepare();

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A call within a transaction is also interrupted before the store ends the transaction because nothing is done in it. The
  * store is asked each time how long it will bear that: a statement that runs, for however long, is something.
  */
-final class Watch implements AutoCloseable {
+public final class Watch implements AutoCloseable {
 
     /** Half of the range, so that a moment can be added. */
     static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE / 2);
@@ -93,7 +93,7 @@ final class Watch implements AutoCloseable {
      * Asks a function about an event. An answer that comes after the interrupt is none, since it may be what was left of a
      * failure; taken for <em>no</em> it would lose the event without a word.
      */
-    boolean test(Predicate<Event> function, Event event) {
+    public boolean test(Predicate<Event> function, Event event) {
         begin();
         boolean passes;
         try {

@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** An instance of a queue as one node knows it: without its filter in words, by which it is found. */
-public final class Subscriber {
+final class Subscriber {
 
     private final long no;
     private final long change;
@@ -34,27 +34,27 @@ public final class Subscriber {
     }
 
     /** {@return its number} */
-    public long no() {
+    long no() {
         return no;
     }
 
     /** {@return the number of its last change} */
-    public long change() {
+    long change() {
         return change;
     }
 
     /** {@return whether it began behind the queue's cursor} */
-    public boolean isLate() {
+    boolean isLate() {
         return late;
     }
 
     /** {@return how many items may wait for it} */
-    public int depthLimit() {
+    int depthLimit() {
         return depthLimit;
     }
 
     /** {@return whether a function has to be asked} */
-    public boolean hasFunction() {
+    boolean hasFunction() {
         return maker != null;
     }
 
@@ -64,7 +64,7 @@ public final class Subscriber {
      * @param event an event that its filter in words lets through
      * @return whether the function does, too
      */
-    public boolean accepts(Event event) {
+    boolean accepts(Event event) {
         Predicate<Event> known = function;
         if (known == null && maker != null && config != null) {
             known = Objects.requireNonNull(maker.apply(config), "the instance filter made null of the config");
@@ -80,12 +80,12 @@ public final class Subscriber {
     }
 
     /** {@return whose instance it is} */
-    public String tenant() {
+    String tenant() {
         return tenant;
     }
 
     /** {@return which one it is} */
-    public String id() {
+    String id() {
         return id;
     }
 }

@@ -61,7 +61,7 @@ public final class Subscriptions {
     }
 
     /** Takes in what has changed since the last time. Reads without the lock: nobody waits for another's look at the store. */
-    public void refresh() {
+    void refresh() {
         List<Subscription> page;
         do {
             page = store.changes(queue, known(), PAGE);
@@ -70,7 +70,7 @@ public final class Subscriptions {
     }
 
     /** {@return the number of the last change that was taken in} */
-    public synchronized long known() {
+    synchronized long known() {
         return known;
     }
 
@@ -129,7 +129,7 @@ public final class Subscriptions {
      * @param event the event
      * @return the instances of its tenant
      */
-    public synchronized Collection<Subscriber> wanting(Event event) {
+    synchronized Collection<Subscriber> wanting(Event event) {
         FilterIndex<Subscriber> index = tenants.get(event.entity().tenant());
         return index == null ? List.of() : index.passing(event);
     }
@@ -140,7 +140,7 @@ public final class Subscriptions {
      * @param no its number
      * @return the instance; null if it was removed
      */
-    public synchronized @Nullable Subscriber find(long no) {
+    synchronized @Nullable Subscriber find(long no) {
         return all.get(no);
     }
 
@@ -149,7 +149,7 @@ public final class Subscriptions {
      *
      * @return the highest number; one that becomes visible later has a higher one
      */
-    public synchronized long newest() {
+    synchronized long newest() {
         return newest;
     }
 
@@ -158,7 +158,7 @@ public final class Subscriptions {
      *
      * @return their names, sorted
      */
-    public synchronized Set<String> strange() {
+    synchronized Set<String> strange() {
         return new TreeSet<>(strange.values());
     }
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.cursor;
+package dev.fanout.internal.queue;
 
-import dev.fanout.internal.queue.Subscriber;
+import dev.fanout.internal.cursor.Health;
+import dev.fanout.internal.cursor.Held;
 import dev.fanout.internal.step.Backoff;
 import dev.fanout.internal.step.Next;
 import dev.fanout.spi.Blocks;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.cursor;
+package dev.fanout.internal.queue;
 
 import dev.fanout.Queue.State;
-import dev.fanout.internal.queue.Subscriber;
 import dev.fanout.spi.Queues;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.cursor;
+package dev.fanout.internal.queue;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
-import dev.fanout.internal.queue.Subscriptions;
+import dev.fanout.internal.cursor.Delivery;
+import dev.fanout.internal.cursor.Handler;
+import dev.fanout.internal.cursor.Ledger;
+import dev.fanout.internal.cursor.Passing;
+import dev.fanout.internal.cursor.Sources;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Platform;
 
 /**
  * The waiting lines that a queue fills: what all its partitions on a node share.
@@ -22,4 +27,12 @@ public record Lines(
         Subscriptions subscriptions,
         Settings settings,
         FanoutListener listener,
-        Runnable strange) {}
+        Runnable strange)
+        implements Delivery.Maker {
+
+    @Override
+    public <T> Delivery<T> make(
+            Passing passing, Handler handler, Ledger<T> ledger, Sources<T> sources, Platform platform) {
+        return new QueueDelivery<>(this, passing, handler, ledger, sources, platform);
+    }
+}

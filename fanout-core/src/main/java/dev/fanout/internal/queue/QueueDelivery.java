@@ -1,13 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.cursor;
+package dev.fanout.internal.queue;
 
 import dev.fanout.CodecException;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.State;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.cursor.Answers;
+import dev.fanout.internal.cursor.Delivery;
+import dev.fanout.internal.cursor.Handler;
+import dev.fanout.internal.cursor.Ledger;
+import dev.fanout.internal.cursor.Pace;
+import dev.fanout.internal.cursor.Passing;
+import dev.fanout.internal.cursor.SlabPlan;
 import dev.fanout.internal.cursor.SlabPlan.Due;
-import dev.fanout.internal.queue.Subscriber;
-import dev.fanout.internal.queue.Subscriptions;
+import dev.fanout.internal.cursor.Slabs;
+import dev.fanout.internal.cursor.Sources;
+import dev.fanout.internal.cursor.Steps;
+import dev.fanout.internal.cursor.Watch;
 import dev.fanout.internal.step.Backoff;
 import dev.fanout.internal.step.Next;
 import dev.fanout.spi.Cursors.Advance;

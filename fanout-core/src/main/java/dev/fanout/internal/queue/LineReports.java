@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.cursor;
+package dev.fanout.internal.queue;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.Queue.State;
-import dev.fanout.internal.queue.Subscriber;
-import dev.fanout.internal.queue.Subscriptions;
 import dev.fanout.internal.step.Cause;
 import dev.fanout.spi.Queues.Behind;
 import java.util.Map;

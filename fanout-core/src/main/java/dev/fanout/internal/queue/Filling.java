@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.cursor;
+package dev.fanout.internal.queue;
 
 import dev.fanout.Event;
 import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.State;
-import dev.fanout.internal.queue.Subscriber;
+import dev.fanout.internal.cursor.Passing;
+import dev.fanout.internal.cursor.Watch;
 import dev.fanout.internal.step.Cause;
 import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Blocks.Block;

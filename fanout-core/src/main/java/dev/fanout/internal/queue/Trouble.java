@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.cursor;
+package dev.fanout.internal.queue;
 
 import dev.fanout.Outcome;
+import dev.fanout.internal.cursor.Answers;
+import dev.fanout.internal.cursor.Held;
 import dev.fanout.internal.step.Next;
 import dev.fanout.spi.Blocks.Block;
 import dev.fanout.spi.LogRecord;
