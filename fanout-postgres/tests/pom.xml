@@ -75,6 +75,20 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <systemPropertyVariables>
+            <!-- also where Docker answers: these tests log in as any role without a password, and the profiles choose the binaries -->
+            <fanout.test.postgres>embedded</fanout.test.postgres>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+
   <profiles>
     <!-- twenty kills of the process and of the server where the default run has three of each -->
     <profile>
