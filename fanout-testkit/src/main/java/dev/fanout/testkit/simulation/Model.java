@@ -252,7 +252,11 @@ final class Model {
     /** What a queue's gates pass went into lines with the same step; what is in these is looked at in the end. */
     private void enqueued(Attached of, Advance step) {
         Place place = of.place(step.partition());
-        for (long at = place.cursor.position(); at < place.log.head(); at++) {
+        // what is requeued is behind the cursor
+        long from = step.gates().keySet().stream()
+                .flatMap(entity -> of.story(entity).parked.values().stream())
+                .reduce(place.cursor.position(), Math::min);
+        for (long at = from; at < place.log.head(); at++) {
             Entry entry = place.log.get(at);
             long gate = step.gates().getOrDefault(entry.entityNo(), 0L);
             if (entry.version() <= gate && entry.version() > of.story(entry.entityNo()).gate) {
