@@ -23,6 +23,7 @@ import dev.fanout.postgres.internal.PostgresTenants;
 import dev.fanout.postgres.internal.PostgresWakes;
 import dev.fanout.postgres.internal.SchemaName;
 import dev.fanout.postgres.internal.Script;
+import dev.fanout.postgres.internal.UntoldTenants;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Claims;
@@ -74,6 +75,7 @@ public final class PostgresStore implements Store<Connection> {
     private final @Nullable HikariDataSource ownPool;
     private final Opening opening;
     private final PostgresAppends appends;
+    private final UntoldTenants untold;
     private final PostgresOutbox outbox;
     private final PostgresLog log;
     private final PostgresTenants tenants;
@@ -95,7 +97,8 @@ public final class PostgresStore implements Store<Connection> {
         this.ownPool = settings.ownPool;
         this.opening = new Opening(database, settings.mode);
         this.appends = new PostgresAppends(database);
-        this.outbox = new PostgresOutbox(database);
+        this.untold = new UntoldTenants(database, platform);
+        this.outbox = new PostgresOutbox(database, untold);
         this.log = new PostgresLog(database);
         this.tenants = new PostgresTenants(database);
         this.cursors = new PostgresCursors(database, settings.deliveries());
@@ -274,15 +277,18 @@ public final class PostgresStore implements Store<Connection> {
         taken.set(true);
         wakes.stop();
         platform.shutdown(STOP);
+        if (untold.any()) {
+            briefly(untold::tell, "fanout-last-notifications");
+        }
         leases.close();
         if (ownPool != null) {
-            close(ownPool);
+            briefly(ownPool::close, "fanout-pool-closer");
         }
     }
 
-    /** The pool waits for logins that hang: it ends by itself, and nobody waits with it. */
-    private static void close(HikariDataSource pool) {
-        Thread closer = new Thread(pool::close, "fanout-pool-closer");
+    /** For what may wait for a silent database: it ends by itself, and nobody waits with it. */
+    private static void briefly(Runnable action, String name) {
+        Thread closer = new Thread(action, name);
         closer.setDaemon(true);
         closer.start();
         try {

@@ -15,9 +15,11 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -49,19 +51,22 @@ public final class PostgresOutbox implements Outbox {
     private final OwnedSteps steps;
     private final Statements statements;
     private final Numbering numbering;
+    private final UntoldTenants untold;
     private final Map<Integer, Integer> unpruned = new ConcurrentHashMap<>();
 
     /**
      * Makes the relay's side.
      *
      * @param database the shared parts of the store
+     * @param untold who sends the notifications that a publication leaves out
      */
-    public PostgresOutbox(Database database) {
+    public PostgresOutbox(Database database, UntoldTenants untold) {
         this.database = database;
         this.sessions = database.sessions();
         this.steps = new OwnedSteps(sessions);
         this.statements = database.statements();
         this.numbering = new Numbering(database);
+        this.untold = untold;
     }
 
     @Override
@@ -104,14 +109,17 @@ public final class PostgresOutbox implements Outbox {
     private Publication move(Request request, Frontier looked) {
         boolean numbered = numbering.isOn(request.lease(), request.lane());
         String publish = numbered ? "publish-numbered" : "publish";
-        return steps.run("publishing", request.lease(), (connection, opening, answersOfOpening) -> {
+        Set<String> passedOver = new HashSet<>();
+        Publication publication = steps.run("publishing", request.lease(), (connection, opening, answersOfOpening) -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.chain(
                     opening, "demand-tails", publish, "keep-frontier", "demand-timeline", "demand-lease"))) {
                 bind(request, looked, statement);
                 return publication(
-                        Answers.of(statement).skip(answersOfOpening + 1).rows(), request, numbered);
+                        Answers.of(statement).skip(answersOfOpening + 1).rows(), request, numbered, passedOver);
             }
         });
+        untold.add(passedOver);
+        return publication;
     }
 
     private void bind(Request request, Frontier looked, PreparedStatement statement) throws SQLException {
@@ -143,7 +151,8 @@ public final class PostgresOutbox implements Outbox {
                 .add(request.lease().token());
     }
 
-    private Publication publication(ResultSet rows, Request request, boolean numbered) throws SQLException {
+    private Publication publication(ResultSet rows, Request request, boolean numbered, Set<String> passedOver)
+            throws SQLException {
         EventRows events = new EventRows(database.codec());
         List<Placed> placed = new ArrayList<>();
         long running = 0;
@@ -157,6 +166,9 @@ public final class PostgresOutbox implements Outbox {
             if (!rows.wasNull()) {
                 long tenantSequence = numbered ? rows.getLong(20) : 0;
                 placed.add(placed(rows, id, events, request.withEvents(), tenantSequence));
+                if (numbered) {
+                    Optional.ofNullable(rows.getString(21)).ifPresent(passedOver::add);
+                }
             }
         }
         placed.sort(Comparator.comparingLong(Placed::id));

@@ -3,6 +3,7 @@
 -- holds here too.
 -- Parameters: those of publish.sql
 -- Returns the columns of publish.sql, and the event's number among its tenant's in the stream: null where the stream gives none.
+--   Then its tenant if that was not notified now, for notify-tenants.sql.
 -- Reads: as publish.sql; stream, one probe of the primary key per partition; event and entity by primary key for each event that is
 --   numbered; tenant_log, one backward probe of the primary key per tenant
 -- Writes: outbox (delete), log (insert), tenant_log (insert), and notifies fanout_work of a tenant that has something new, at most once a second
@@ -71,7 +72,8 @@ select s.running,
        (date_part('epoch', e.occurred_at) * 1000000)::bigint,
        t.tenant, t.type, t.id,
        case when sum(e.size) over (order by p.id rows unbounded preceding) <= ? then e.payload::text end,
-       p.tenant_seq
+       p.tenant_seq,
+       case when p.told_at <> p.committed_at then p.tenant end
   from seen s
   left join numbered p on true
   left join lateral (select * from ${schema}.event v where v.seq = p.event_seq and ? limit 1) e on true

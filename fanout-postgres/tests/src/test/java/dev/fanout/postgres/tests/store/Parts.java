@@ -7,6 +7,7 @@ import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
 import dev.fanout.WakeMode;
 import dev.fanout.postgres.MigrationMode;
+import dev.fanout.postgres.SystemPlatform;
 import dev.fanout.postgres.internal.Database;
 import dev.fanout.postgres.internal.DirectConnections;
 import dev.fanout.postgres.internal.Opening;
@@ -17,6 +18,7 @@ import dev.fanout.postgres.internal.PostgresLog;
 import dev.fanout.postgres.internal.PostgresOutbox;
 import dev.fanout.postgres.internal.PostgresWakes;
 import dev.fanout.postgres.internal.SchemaName;
+import dev.fanout.postgres.internal.UntoldTenants;
 import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Route;
@@ -27,6 +29,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Outbox;
 import dev.fanout.spi.StreamPartition;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,12 +66,13 @@ final class Parts implements AutoCloseable {
     final PostgresCursors cursors;
     final PostgresLeases leases;
     final PostgresWakes wakes;
+    private final SystemPlatform platform = SystemPlatform.create("parts");
 
     private Parts(Database database, Layout layout) {
         this.database = database;
         this.layout = layout;
         appends = new PostgresAppends(database);
-        outbox = new PostgresOutbox(database);
+        outbox = new PostgresOutbox(database, new UntoldTenants(database, platform));
         log = new PostgresLog(database);
         cursors = new PostgresCursors(database, 4);
         leases = new PostgresLeases(database);
@@ -166,6 +170,7 @@ final class Parts implements AutoCloseable {
     @Override
     public void close() {
         wakes.stop();
+        platform.shutdown(Duration.ZERO);
         leases.close();
     }
 }

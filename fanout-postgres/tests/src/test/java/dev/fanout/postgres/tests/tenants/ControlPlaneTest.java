@@ -138,7 +138,7 @@ class ControlPlaneTest {
     }
 
     @Test
-    void a_tenant_with_a_stream_of_events_is_told_of_once_a_second() throws Exception {
+    void a_tenant_that_was_just_told_of_is_told_of_later_although_nothing_follows() throws Exception {
         try (HikariDataSource pool = database.pool(4);
                 Connection scheduler = listening();
                 Fanout<Connection> relay = orders(pool).build()) {
@@ -147,14 +147,51 @@ class ControlPlaneTest {
             assertThat(heard(scheduler, 1)).containsExactly("acme");
 
             toldAt("now() + interval '1 hour'");
-            append(relay, "acme");
-            append(relay, "bolt");
-            assertThat(heard(scheduler, 1)).containsExactly("bolt");
+            relay.inTransaction(tx -> relay.append(tx, List.of(placed("acme"), placed("bolt"))));
+            assertThat(heard(scheduler, 2)).containsExactly("bolt", "acme");
 
             toldAt("now() - interval '2 seconds'");
             append(relay, "acme");
             assertThat(heard(scheduler, 1)).containsExactly("acme");
         }
+    }
+
+    @Test
+    void a_burst_is_told_of_twice_a_second_at_the_most_and_its_end_by_a_relay_that_is_closed() throws Exception {
+        try (HikariDataSource pool = database.pool(4);
+                Connection scheduler = listening()) {
+            long begun = System.nanoTime();
+            try (Fanout<Connection> relay = orders(pool).build()) {
+                relay.start();
+                for (int i = 0; i < 30; i++) {
+                    publish(relay);
+                }
+                assertThat(heardSoFar(scheduler))
+                        .isBetween(
+                                1L,
+                                1
+                                        + 2
+                                                * Duration.ofNanos(System.nanoTime() - begun)
+                                                        .toSeconds());
+                toldAt("now() + interval '1 hour'");
+                publish(relay);
+            }
+            assertThat(heard(scheduler, 1)).containsOnly("acme");
+        }
+    }
+
+    private void publish(Fanout<Connection> relay) throws Exception {
+        append(relay, "acme");
+        await().pollInterval(Duration.ofMillis(2))
+                .atMost(Engines.PATIENCE)
+                .until(() -> database.number("select count(*) from fanout.outbox") == 0);
+    }
+
+    private static long heardSoFar(Connection connection) throws SQLException {
+        try (Statement roundTrip = connection.createStatement()) {
+            roundTrip.execute("select 1");
+        }
+        return connection.unwrap(PGConnection.class).getNotifications().length;
     }
 
     private void toldAt(String moment) {
@@ -228,8 +265,11 @@ class ControlPlaneTest {
     }
 
     private static void append(Fanout<Connection> fanout, String tenant) throws Exception {
-        fanout.inTransaction(tx ->
-                fanout.append(tx, Append.to(new EntityRef(tenant, "order", "1")).eventJson("order.placed", "{}")));
+        fanout.inTransaction(tx -> fanout.append(tx, placed(tenant)));
+    }
+
+    private static Append placed(String tenant) {
+        return Append.to(new EntityRef(tenant, "order", "1")).eventJson("order.placed", "{}");
     }
 
     private Connection listening() throws SQLException {
