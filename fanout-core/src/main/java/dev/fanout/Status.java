@@ -15,8 +15,10 @@ import java.util.stream.Stream;
  * @param children each partition of each attached child that this process can run, from the stream to the child
  * @param historyFrom if history was pruned: the time before which events are gone, so that a {@linkplain Rebuilds rebuild} may lack them.
  *     {@link Children#list()} says whose
+ * @param deaf whether this process has been unable to listen for longer than {@link LagLimits#late()} although the database answers; it
+ *     finds events by polling meanwhile
  */
-public record Status(List<Lane> lanes, List<Child> children, Optional<Instant> historyFrom) {
+public record Status(List<Lane> lanes, List<Child> children, Optional<Instant> historyFrom, boolean deaf) {
 
     /** What a lag means, by its size and by its direction. */
     public enum State {
@@ -158,13 +160,16 @@ public record Status(List<Lane> lanes, List<Child> children, Optional<Instant> h
     }
 
     /**
-     * Returns whether everything moves that has reason to: no lag is stuck, and each lane has a relay that looks.
+     * Returns whether everything moves that has reason to: no lag is stuck, each lane has a relay that looks, and this process is not
+     * {@link #deaf()}.
      *
      * @return true if nothing stands still. What is parked or lost, and who needs a rebuild, is told by each {@link Child}
      */
     public boolean isHealthy() {
-        return Stream.concat(lanes.stream().map(Lane::lag), children.stream().map(Child::lag))
-                .noneMatch(lag -> lag.state() == State.STUCK);
+        return !deaf
+                && Stream.concat(
+                                lanes.stream().map(Lane::lag), children.stream().map(Child::lag))
+                        .noneMatch(lag -> lag.state() == State.STUCK);
     }
 
     /**

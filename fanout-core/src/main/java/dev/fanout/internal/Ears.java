@@ -26,6 +26,7 @@ final class Ears implements Wakes.Hearer {
     private final Map<String, Questions> questions = new ConcurrentHashMap<>();
     private volatile @Nullable LocalNode<?> node;
     private volatile boolean connected;
+    private volatile boolean lost;
     private boolean listening;
 
     Ears(Store<?> store) {
@@ -64,6 +65,11 @@ final class Ears implements Wakes.Hearer {
         }
     }
 
+    /** Whether the connection was lost or refused, and has not been made since. */
+    boolean isLost() {
+        return lost;
+    }
+
     /** Hands everything to a node from now on. */
     synchronized void handTo(LocalNode<?> running) {
         node = running;
@@ -89,12 +95,14 @@ final class Ears implements Wakes.Hearer {
     @Override
     public synchronized void connected() {
         connected = true;
+        lost = false;
         tell(Wakes.Hearer::connected);
     }
 
     @Override
     public synchronized void disconnected() {
         connected = false;
+        lost = true;
         tell(Wakes.Hearer::disconnected);
     }
 

@@ -3,6 +3,7 @@ package dev.fanout.internal;
 
 import dev.fanout.Append;
 import dev.fanout.ClosedException;
+import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
@@ -86,12 +87,13 @@ public final class Engine<T> {
         this.platform = store.platform();
         this.ears = new Ears(store);
         this.declaration = Declarations.declaration(parts, platform);
+        FanoutListener listener = parts.listener();
         this.monitor = new Monitor(
-                store.distances(), roster::runs, parts.lagLimits(), parts.settings(), platform, parts.listener());
+                store.distances(), roster::runs, ears::isLost, parts.lagLimits(), parts.settings(), platform, listener);
         Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
-        this.outages = new Outages(backoff, parts.listener());
+        this.outages = new Outages(backoff, listener);
         this.opening = new Activity(platform, new Opening(), outages);
-        this.consumers = new Consumers(store, parts.settings(), parts.listener(), outages);
+        this.consumers = new Consumers(store, parts.settings(), listener, outages);
         ears.waits().tell(consumers::filled);
         openOrKeepTrying();
     }
@@ -117,7 +119,7 @@ public final class Engine<T> {
             return true;
         });
         if (!platform.await(attempt, patience.toNanos())) {
-            LOG.warn("the database has not answered yet; the application goes on, the engine waits");
+            outages.silent();
             CompletableFuture<Boolean> unused = attempt.whenComplete((done, failure) -> opening.signal());
             return;
         }

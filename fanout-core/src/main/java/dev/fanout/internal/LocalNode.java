@@ -105,7 +105,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 new Membership(store.leases(), parts.settings(), platform, parts.nodeName(), abilities::names);
         this.heartbeat = new Activity(platform, membership, outages);
         this.reconciler = new Reconciler(
-                store.leases(), membership, this, parts.settings(), platform, listener, this::reconcileSoon);
+                store.leases(), membership, this, parts.settings(), platform, listener, outages, this::reconcileSoon);
         this.reconciling = new Activity(platform, reconciler, outages);
         this.drives = new Drives<>(store, parts, this::layout, this::appended, this::lookAtAbilities);
         this.waits = waits;

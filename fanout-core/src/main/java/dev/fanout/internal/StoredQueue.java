@@ -205,7 +205,7 @@ public final class StoredQueue implements Queue {
         } catch (StoreUnavailableException down) {
             // the consumer waits, as the engine does, and the host goes on; whether the name is right is not asked
             // again
-            LOG.warn("queue={} the database can't be reached; the consumer begins when it can", name);
+            LOG.info("queue={} the database can't be reached; the consumer begins when it can", name);
         }
         return engine.consumers().consume(name, spec);
     }

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -51,6 +52,7 @@ public final class Monitor implements Worker {
 
     private final Distances distances;
     private final Predicate<Place> known;
+    private final Deafness deafness;
     private final LagLimits limits;
     private final Platform platform;
     private final FanoutListener listener;
@@ -70,6 +72,7 @@ public final class Monitor implements Worker {
      *
      * @param distances what to read
      * @param known whether a child is this process's business
+     * @param cutOff whether this process lacks the connection that it listens on
      * @param limits what is late, and what is stuck
      * @param settings how often relays look and nodes tell of it
      * @param platform the clock
@@ -78,12 +81,14 @@ public final class Monitor implements Worker {
     public Monitor(
             Distances distances,
             Predicate<Place> known,
+            BooleanSupplier cutOff,
             LagLimits limits,
             Settings settings,
             Platform platform,
             FanoutListener listener) {
         this.distances = distances;
         this.known = known;
+        this.deafness = new Deafness(cutOff, limits.late());
         this.limits = limits;
         this.platform = platform;
         this.listener = listener;
@@ -171,7 +176,12 @@ public final class Monitor implements Worker {
      * @return how far everything is
      */
     public Status read() {
-        return judge(distances.read());
+        try {
+            return judge(distances.read());
+        } catch (StoreUnavailableException down) {
+            deafness.outage();
+            throw down;
+        }
     }
 
     private synchronized Status judge(Reading reading) {
@@ -183,7 +193,8 @@ public final class Monitor implements Worker {
                         .filter(known)
                         .map(place -> judge(place, now))
                         .toList(),
-                reading.historyFrom());
+                reading.historyFrom(),
+                deafness.judge(now));
         Set<String> there = lags(status).keySet();
         trends.keySet().retainAll(there);
         stands.keySet().retainAll(there);

@@ -3,8 +3,10 @@ package dev.fanout.internal.node;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
+import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.step.Activity;
 import dev.fanout.internal.step.Next;
+import dev.fanout.internal.step.Outages;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
@@ -95,11 +97,12 @@ public final class Reconciler implements Worker, Ownership {
     private final Settings settings;
     private final Platform platform;
     private final FanoutListener listener;
+    private final Outages outages;
     private final Runnable passSoon;
     private final Liveness liveness;
     private final Map<String, Running> running = new ConcurrentHashMap<>();
     private int passes;
-    /** Leases that were lost, and not told of yet. */
+    /** Leases that were lost with no outage to explain it, and not told of yet. */
     private int lost;
 
     private static final class Running {
@@ -112,10 +115,14 @@ public final class Reconciler implements Worker, Ownership {
         /** Whether it was lost before the last survey was made: then that one tells whether there is anybody to blame. */
         private boolean lostBefore;
 
-        Running(Lease lease, Job job, Activity activity) {
+        /** How many outages were over when it was last seen to be held. */
+        private long outagesOver;
+
+        Running(Lease lease, Job job, Activity activity, long outagesOver) {
             this.lease = lease;
             this.job = job;
             this.activity = activity;
+            this.outagesOver = outagesOver;
         }
     }
 
@@ -128,6 +135,7 @@ public final class Reconciler implements Worker, Ownership {
      * @param settings the numbers
      * @param platform the clock
      * @param listener who hears of leases
+     * @param outages whether the store was missed
      * @param passSoon asks for a pass
      */
     public Reconciler(
@@ -137,6 +145,7 @@ public final class Reconciler implements Worker, Ownership {
             Settings settings,
             Platform platform,
             FanoutListener listener,
+            Outages outages,
             Runnable passSoon) {
         this.leases = leases;
         this.membership = membership;
@@ -144,6 +153,7 @@ public final class Reconciler implements Worker, Ownership {
         this.settings = settings;
         this.platform = platform;
         this.listener = listener;
+        this.outages = outages;
         this.passSoon = passSoon;
         this.liveness = new Liveness(settings.leaseLength());
     }
@@ -231,7 +241,7 @@ public final class Reconciler implements Worker, Ownership {
         }
     }
 
-    /** An outage costs all of them, whose workers end one after another: one line for all, when a pass has met no more. */
+    /** A long pause costs all of them, whose workers end one after another: one line for all, when a pass has met no more. */
     private void tellLost() {
         if (lost > 0) {
             LOG.warn("leases lost={}: this node could not renew them in time, or others took them", lost);
@@ -264,6 +274,8 @@ public final class Reconciler implements Worker, Ownership {
             one.over = true;
         } else if (taken || !membership.isSafe(one.lease.node())) {
             one.lost = true;
+        } else if (!one.lost) {
+            one.outagesOver = outages.over();
         }
         if (one.over || one.lost || !desired.contains(one.lease.resource())) {
             stop(one);
@@ -286,6 +298,9 @@ public final class Reconciler implements Worker, Ownership {
     private void finish(Running one) {
         try {
             one.activity.finish();
+        } catch (StoreUnavailableException down) {
+            LOG.debug("resource={} is kept until the database answers", one.lease.resource(), down);
+            return;
         } catch (RuntimeException notYet) {
             LOG.warn(
                     "resource={} is kept: what its worker has left to do failed, and is tried again",
@@ -300,7 +315,9 @@ public final class Reconciler implements Worker, Ownership {
         }
         running.remove(one.lease.resource());
         if (one.lost && !one.over) {
-            lost++;
+            if (!outages.anySince(one.outagesOver)) {
+                lost++;
+            }
             LOG.debug("lease lost resource={} token={}", one.lease.resource(), one.lease.token());
             listener.leaseLost(one.lease.resource());
         } else {
@@ -330,7 +347,7 @@ public final class Reconciler implements Worker, Ownership {
 
     private void begin(Lease lease, Job job) {
         Activity activity = jobs.begin(lease);
-        running.put(lease.resource(), new Running(lease, job, activity));
+        running.put(lease.resource(), new Running(lease, job, activity, outages.over()));
         listener.leaseTaken(lease.resource(), lease.token());
         activity.signal();
     }

@@ -29,6 +29,10 @@ public final class Outages {
     private final Map<String, Integer> failures = new HashMap<>();
     private final Set<String> cutOff = new HashSet<>();
     private boolean storeDown;
+
+    /** Whether the last word in the log is that the store is missed. */
+    private boolean warned;
+
     private long over;
 
     /**
@@ -52,6 +56,29 @@ public final class Outages {
     }
 
     /**
+     * Returns whether the store has been missed since some moment, which explains what else went wrong meanwhile.
+     *
+     * @param since how many outages were over at that moment
+     * @return true if an outage lasts, or has ended since
+     */
+    public synchronized boolean anySince(long since) {
+        return storeDown || over != since;
+    }
+
+    /** Notes that the store keeps the application waiting. If an outage comes of that, the log has told of it already. */
+    public void silent() {
+        if (firstWarning()) {
+            LOG.warn("the database has not answered yet; the application goes on, the engine waits");
+        }
+    }
+
+    private synchronized boolean firstWarning() {
+        boolean first = !warned;
+        warned = true;
+        return first;
+    }
+
+    /**
      * Notes a failed step.
      *
      * @param worker whose
@@ -62,6 +89,7 @@ public final class Outages {
     public Duration failed(String worker, long since, Throwable failure) {
         int count;
         boolean nowDown = false;
+        boolean news = false;
         synchronized (this) {
             count = failures.merge(worker, 1, Integer::sum);
             if (!(failure instanceof StoreUnavailableException)) {
@@ -70,10 +98,15 @@ public final class Outages {
                 cutOff.add(worker);
                 nowDown = !storeDown;
                 storeDown = true;
+                news = firstWarning();
             }
         }
         if (nowDown) {
-            LOG.warn("database unavailable, the engine waits and retries cause={}", failure.toString());
+            if (news) {
+                LOG.warn("database unavailable, the engine waits and retries cause={}", failure.toString());
+            } else {
+                LOG.info("database still unavailable cause={}", failure.toString());
+            }
             listener.storeUnavailable(failure);
         } else if (count == 1 && !(failure instanceof StoreUnavailableException)) {
             LOG.warn("worker={} failed and will be tried again", worker, failure);
@@ -91,11 +124,12 @@ public final class Outages {
     public void succeeded(String worker) {
         boolean nowUp;
         synchronized (this) {
-            if (failures.isEmpty() && !storeDown) {
+            if (failures.isEmpty() && !warned) {
                 return;
             }
             forget(worker);
             nowUp = storeDown && cutOff.isEmpty();
+            warned = storeDown && !nowUp;
             if (nowUp) {
                 storeDown = false;
                 over++;

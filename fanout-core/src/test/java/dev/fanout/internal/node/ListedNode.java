@@ -33,6 +33,7 @@ final class ListedNode implements Reconciler.Jobs, FanoutListener {
     final List<Activity> activities = new ArrayList<>();
     final List<String> events = new ArrayList<>();
     final Membership membership;
+    final Outages outages;
     final Reconciler reconciler;
     final Activity heartbeat;
     final Activity reconciling;
@@ -45,8 +46,9 @@ final class ListedNode implements Reconciler.Jobs, FanoutListener {
         this.steps = new HandPlatform(platform);
         this.all = jobs(all);
         membership = new Membership(leases, settings, platform, name, () -> children);
-        reconciler = new Reconciler(leases, membership, this, settings, platform, this, this::soon);
-        Outages outages = outages();
+        outages = outages();
+        reconciler = new Reconciler(leases, membership, this, settings, platform, this, outages, this::soon);
+
         heartbeat = new Activity(platform, membership, outages);
         reconciling = new Activity(platform, reconciler, outages);
     }

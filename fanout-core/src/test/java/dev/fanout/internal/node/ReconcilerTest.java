@@ -3,6 +3,7 @@ package dev.fanout.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.TestPlatform;
 import dev.fanout.internal.node.Reconciler.Job;
 import dev.fanout.spi.Lease;
@@ -175,6 +176,19 @@ class ReconcilerTest {
         ListedNode a = lanes("a");
         a.start();
         platform.pass(Duration.ofSeconds(3));
+        assertThat(logOfLosingAll(a)).singleElement().asString().contains("WARN", "leases lost=" + LANES.size());
+    }
+
+    @Test
+    void leases_that_are_lost_in_an_outage_add_nothing_to_its_warning() {
+        ListedNode a = lanes("a");
+        a.start();
+        platform.pass(Duration.ofSeconds(3));
+        a.outages.failed("lane/0", a.outages.over(), new StoreUnavailableException("down", null));
+        assertThat(logOfLosingAll(a)).isEmpty();
+    }
+
+    private List<String> logOfLosingAll(ListedNode a) {
         PrintStream before = System.err;
         ByteArrayOutputStream log = new ByteArrayOutputStream();
         System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
@@ -184,11 +198,11 @@ class ReconcilerTest {
         } finally {
             System.setErr(before);
         }
-        assertThat(log.toString(StandardCharsets.UTF_8).lines().filter(line -> line.contains("Reconciler")))
-                .singleElement()
-                .asString()
-                .contains("WARN", "leases lost=" + LANES.size());
         assertThat(a.events).filteredOn(news -> news.startsWith("lost")).hasSize(LANES.size());
+        return log.toString(StandardCharsets.UTF_8)
+                .lines()
+                .filter(line -> line.contains("Reconciler"))
+                .toList();
     }
 
     @Test

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.FanoutListener;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.TestPlatform;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,6 +102,22 @@ class OutagesTest {
         outages.succeeded("lane/0");
 
         assertThat(heard).containsExactly("unavailable", "available");
+    }
+
+    @Test
+    void a_silence_that_turns_out_to_be_an_outage_is_one_warning() {
+        PrintStream before = System.err;
+        ByteArrayOutputStream log = new ByteArrayOutputStream();
+        System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
+        try {
+            outages.silent();
+            outages.failed("open", outages.over(), down());
+            outages.silent();
+        } finally {
+            System.setErr(before);
+        }
+        assertThat(log.toString(StandardCharsets.UTF_8)).containsOnlyOnce("WARN");
+        assertThat(heard).containsExactly("unavailable");
     }
 
     @Test

@@ -278,9 +278,10 @@ final class Listener implements Runnable {
         }
     }
 
+    /** No warning: the engine gives one, of the outage that this is a part of, or if it lasts while the database answers. */
     private void down(Exception why) {
         if (!stopping && !down) {
-            LOG.warn(
+            LOG.info(
                     "the listener's connection was lost; the relay polls until it is made again. cause={}",
                     why.toString());
             LOG.debug("how it was lost", why);

@@ -5,16 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
+import dev.fanout.LagLimits;
 import dev.fanout.Settings;
+import dev.fanout.Status;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.postgres.tests.kit.Warnings;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TcpProxy;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -35,6 +40,7 @@ class DeafNodeTest {
 
     private final TestDatabase database;
     private final Diary diary = new Diary();
+    private final List<Long> attempts = new CopyOnWriteArrayList<>();
     private TcpProxy ears;
     private HikariDataSource pool;
     private Fanout<Connection> host;
@@ -100,10 +106,35 @@ class DeafNodeTest {
         diary.assertToldOnceInOrder();
     }
 
+    /** Scar 12: a listener spun against a server that refused it, or gave up while health stayed green. */
+    @Test
+    void a_listener_that_is_refused_tries_at_most_once_a_second_and_health_tells_until_it_is_let_in() {
+        ears.refuse();
+        try (Warnings warnings = new Warnings();
+                Fanout<Connection> node = node(Engines.BRISK)) {
+            node.start();
+            Status status = Awaitility.await().atMost(Engines.PATIENCE).until(node::status, Status::deaf);
+            assertThat(status.isHealthy()).isFalse();
+            Awaitility.await().atMost(Engines.PATIENCE).until(() -> attempts.size() >= 3);
+
+            ears.resume();
+            Awaitility.await().atMost(Engines.PATIENCE).until(node::status, Status::isHealthy);
+            assertThat(database.number(LISTENERS)).isOne();
+            assertThat(warnings.lines())
+                    .filteredOn(line -> line.contains("the listener"))
+                    .hasSize(1);
+        }
+        for (int i = 1; i < attempts.size(); i++) {
+            assertThat(Duration.ofNanos(attempts.get(i) - attempts.get(i - 1)))
+                    .isGreaterThanOrEqualTo(Duration.ofSeconds(1));
+        }
+    }
+
     private Fanout<Connection> node(Settings settings) {
         PostgresStore store = PostgresStore.builder(pool).direct(deafened()).build();
         return Engines.on(store, 1)
                 .settings(settings)
+                .lagLimits(LagLimits.defaults().late(Duration.ofSeconds(1)))
                 .child(
                         Engines.CHILD,
                         child -> child.of(Engines.STREAM).projection(diary).fromBeginning())
@@ -120,7 +151,11 @@ class DeafNodeTest {
             @Override
             public Connection getConnection() throws SQLException {
                 boolean listens = Thread.currentThread().getName().endsWith("-listener");
-                return listens ? proxied.getConnection() : super.getConnection();
+                if (!listens) {
+                    return super.getConnection();
+                }
+                attempts.add(System.nanoTime());
+                return proxied.getConnection();
             }
         };
     }

@@ -13,6 +13,7 @@ import dev.fanout.postgres.tests.kit.Books;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Ears;
 import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.postgres.tests.kit.Warnings;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -64,6 +65,13 @@ class OutageTest {
         database.close();
     }
 
+    private static void assertOneForEachChange(Warnings warnings) {
+        assertThat(warnings.lines())
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("database unavailable"),
+                        second -> assertThat(second).contains("database available again"));
+    }
+
     private Fanout<Connection> engine() {
         Fanout<Connection> fanout = Engines.on(pool)
                 .listener(ears)
@@ -93,6 +101,29 @@ class OutageTest {
         assertThat(ears.available).hasValue(1);
         assertThat(ears.failures).as("the projection is not to blame").isEmpty();
         new Books(database).assertBalanced();
+    }
+
+    @Test
+    void an_outage_that_outlasts_the_leases_is_one_warning_when_it_begins_and_one_when_it_ends() {
+        try (Warnings warnings = new Warnings()) {
+            try (Fanout<Connection> fanout = engine()) {
+                Engines.append(fanout, "x");
+                diary.awaitLine("x", 1);
+                new Books(database).awaitDrained();
+
+                server.stop();
+                Awaitility.await()
+                        .during(Engines.BRISK.leaseLength())
+                        .atMost(Engines.PATIENCE)
+                        .until(() -> ears.unavailable.get() == 1);
+                server.restart();
+
+                awaitAtLeast(ears.available, 1);
+                Engines.again(fanout, tx -> Engines.append(fanout, tx, "x"));
+                diary.awaitLine("x", 2);
+            }
+            assertOneForEachChange(warnings);
+        }
     }
 
     @Test
@@ -137,7 +168,8 @@ class OutageTest {
         }
         server.stop();
         CompletableFuture<String> seen = new CompletableFuture<>();
-        try (Fanout<Connection> fanout = withQueue()) {
+        try (Warnings warnings = new Warnings();
+                Fanout<Connection> fanout = withQueue()) {
             fanout.start();
             fanout.queue("lines").consume(ConsumerSpec.of(item -> {
                 seen.complete(item.event().entity().id());
@@ -145,11 +177,14 @@ class OutageTest {
             }));
             server.restart();
             assertThat(seen.get(Engines.PATIENCE.toSeconds(), TimeUnit.SECONDS)).isEqualTo("x");
+            awaitAtLeast(ears.available, 1);
+            assertOneForEachChange(warnings);
         }
     }
 
     private Fanout<Connection> withQueue() {
         return Engines.on(pool)
+                .listener(ears)
                 .child("lines", child -> child.of(Engines.STREAM).queue())
                 .build();
     }
