@@ -14,6 +14,9 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.postgres.internal.SchemaName;
+import dev.fanout.postgres.internal.Statements;
 import dev.fanout.postgres.tests.kit.Accounts;
 import dev.fanout.postgres.tests.kit.Books;
 import dev.fanout.postgres.tests.kit.Diary;
@@ -31,6 +34,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -138,6 +142,45 @@ class StandbyTest {
                 other.awaitLine("x", 1);
             }
         }
+    }
+
+    /** A standby may be behind: what it takes for an orphan, or for the tail, need not be one. */
+    @Test
+    void no_cursor_is_deleted_or_put_at_the_tail_on_a_standby_and_the_sweep_follows_its_promotion() {
+        String cursors = "select c::text from fanout.cursor c order by 1";
+        PostgresStore store = PostgresStore.of(application());
+        try (Fanout<Connection> fanout = Engines.on(store, 1)
+                .listener(ears)
+                .child("gone", child -> child.of(Engines.STREAM).projection(diary))
+                .build()) {
+            Engines.append(fanout, "x");
+            fanout.children().detach("gone");
+            awaitCaughtUp();
+            List<String> orphans = copy.column(cursors);
+            assertThat(orphans).isNotEmpty();
+            String find = new Statements(new SchemaName("fanout")).get("find-orphans");
+            assertThat(old.column(find)).hasSize(1);
+            assertThat(copy.column(find)).as("orphans, as a standby tells").isEmpty();
+
+            address.moveTo(copy.jdbcUrl());
+            fanout.start();
+            assertDeferred(() -> store.attachments().sweep(100));
+            assertDeferred(() -> fanout.children().attach("gone"));
+            assertThat(copy.column(cursors)).isEqualTo(orphans);
+
+            promote();
+            Awaitility.await()
+                    .atMost(Engines.PATIENCE)
+                    .until(() -> copy.column(cursors).isEmpty() && copy.number("select count(*) from fanout.log") == 1);
+            fanout.children().attach("gone");
+            assertThat(copy.column("select position from fanout.cursor")).containsExactly("1");
+        }
+    }
+
+    private static void assertDeferred(ThrowingCallable move) {
+        assertThatThrownBy(move)
+                .isInstanceOf(StoreUnavailableException.class)
+                .hasMessageContaining("the server is a standby");
     }
 
     /** What the old primary alone had is lost, and was delivered: the new one's word counts, and foreign stores are told so. */
