@@ -64,10 +64,17 @@ final class Reviewers {
         }
         workOff(due, item -> item.instance().equals(UNTRAINED) ? Outcome.park("not trained for it") : review(item));
         requeue();
-        report.claim("items left for anybody", 0, queue.claim(1, LIMIT).size());
+        reviewSurplus();
         checks.reviewsAreRight(names);
         for (String child : List.of(Node.SEARCH, Node.PACKAGES, Node.AUDIT, Node.BROKEN, Node.LATER)) {
             node.awaitApplied(child, meanwhile);
+        }
+    }
+
+    /** Nothing should be left. An item that is becomes a row of the application's, where the checks find one too many. */
+    private void reviewSurplus() throws SQLException {
+        for (Queue.Item item : queue.claim(1, LIMIT)) {
+            review(item);
         }
     }
 
