@@ -72,7 +72,7 @@ public final class Benchmarks {
     /** What the figure before has left to be written is no business of this one. */
     private static void settle(Bench bench) {
         try (TestDatabase database = bench.server().createDatabase()) {
-            database.execute("checkpoint");
+            database.execute(Sql.named("checkpoint"));
         }
     }
 
@@ -87,7 +87,7 @@ public final class Benchmarks {
                 + System.getProperty("os.name") + " " + System.getProperty("os.version") + " "
                 + System.getProperty("os.arch") + ", Java " + Runtime.version());
         try (TestDatabase database = bench.server().createDatabase()) {
-            figures.remark("PostgreSQL " + database.text("show server_version"));
+            figures.remark("PostgreSQL " + database.text(Sql.named("read-setting"), "server_version"));
             for (String setting : List.of(
                     "fsync",
                     "synchronous_commit",
@@ -95,7 +95,7 @@ public final class Benchmarks {
                     "shared_buffers",
                     "max_wal_size",
                     "autovacuum")) {
-                figures.remark(setting + " = " + database.text("show " + setting));
+                figures.remark(setting + " = " + database.text(Sql.named("read-setting"), setting));
             }
         }
     }

@@ -95,8 +95,8 @@ final class DrainFigure implements Figure {
 
     /** Every drain begins with nothing left to be written or counted of the filling. */
     static void settle(TestDatabase database) {
-        database.execute("analyze");
-        database.execute("checkpoint");
+        database.execute(Sql.named("analyze"));
+        database.execute(Sql.named("checkpoint"));
     }
 
     /** A transaction with an id and a snapshot: what stalls a reader of an horizon, and what keeps dead rows from going. */
@@ -104,7 +104,7 @@ final class DrainFigure implements Figure {
         holder.setAutoCommit(false);
         holder.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
         try (Statement statement = holder.createStatement()) {
-            statement.execute("select pg_current_xact_id()");
+            statement.execute(Sql.named("draw-transaction-id"));
         }
     }
 

@@ -81,7 +81,7 @@ final class Family implements AutoCloseable {
     void fill(int events) throws SQLException {
         FanoutFill.of(fanout, pool, events).run();
         fanout.committed();
-        Bench.await(events + " events in the log", () -> database.number("select count(*) from fanout.log") >= events);
+        Bench.await(events + " events in the log", () -> database.number(Sql.named("count-log")) >= events);
     }
 
     /** Appends events in one transaction, so that all of them come at once; returns when that was. */
@@ -89,7 +89,7 @@ final class Family implements AutoCloseable {
         try (Connection connection = pool.getConnection();
                 Statement statement = connection.createStatement()) {
             connection.setAutoCommit(false);
-            statement.execute("set local synchronous_commit = off");
+            statement.execute(Sql.named("hurry-transaction"));
             for (int left = events; left > 0; left -= Payloads.ENTITIES) {
                 List<Append> batch = FanoutFill.batch(0, Math.min(left, Payloads.ENTITIES));
                 fanout.append(connection, batch);

@@ -61,7 +61,7 @@ final class FanoutFill {
     private void fill(Connection connection, int firstEntity, long count) throws SQLException {
         connection.setAutoCommit(false);
         try (Statement statement = connection.createStatement()) {
-            statement.execute("set synchronous_commit = off");
+            statement.execute(Sql.named("hurry-session"));
             for (long left = count; left > 0; left -= HALF) {
                 fanout.append(connection, batch(firstEntity, (int) Math.min(left, HALF)));
                 connection.commit();

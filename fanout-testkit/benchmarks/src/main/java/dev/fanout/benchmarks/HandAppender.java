@@ -25,15 +25,11 @@ final class HandAppender implements Appender {
         this.connection = connection;
         this.notifying = notifying;
         connection.setAutoCommit(false);
-        update = connection.prepareStatement("update hand.entity set version = version + 1"
-                + " where tenant = 'default' and type = ? and id = ? returning no, version");
-        insert = connection.prepareStatement("insert into hand.entity (version, tenant, type, id)"
-                + " values (1, 'default', ?, ?) on conflict (tenant, type, id)"
-                + " do update set version = hand.entity.version + 1 returning no, version");
-        event = connection.prepareStatement("insert into hand.event (entity_no, version, id, type, payload)"
-                + " values (?, ?, ?, ?, ?::jsonb) returning seq");
-        outbox = connection.prepareStatement("insert into hand.outbox (event_seq, stream, partition) values (?, 1, 0)");
-        wake = connection.prepareStatement("select pg_notify('" + HandWay.CHANNEL + "', '')");
+        update = connection.prepareStatement(Sql.named("hand-update-entity"));
+        insert = connection.prepareStatement(Sql.named("hand-insert-entity"));
+        event = connection.prepareStatement(Sql.named("hand-insert-event"));
+        outbox = connection.prepareStatement(Sql.named("hand-insert-outbox"));
+        wake = connection.prepareStatement(Sql.named("hand-notify"));
     }
 
     @Override

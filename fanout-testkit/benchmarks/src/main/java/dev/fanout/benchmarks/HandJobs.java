@@ -14,15 +14,9 @@ import java.util.Arrays;
  */
 final class HandJobs implements Crew.Worker {
 
-    private static final String TABLE = """
-            create table if not exists hand.job (
-                id bigint generated always as identity primary key,
-                instance bigint not null,
-                event_seq bigint not null)
-            """;
+    private static final String TABLE = Sql.named("hand-create-jobs");
 
-    private static final String FILL = "insert into hand.job (instance, event_seq)"
-            + " select i, e.seq from hand.event e cross join generate_series(1, %d) i where e.seq > %d order by e.seq, i";
+    private static final String FILL = Sql.named("hand-fill-jobs");
 
     private final Connection connection;
     private final PreparedStatement select;
@@ -31,19 +25,16 @@ final class HandJobs implements Crew.Worker {
     HandJobs(Connection connection) throws SQLException {
         this.connection = connection;
         connection.setAutoCommit(false);
-        select = connection.prepareStatement("select j.id, n.id, e.version, e.type, e.payload, e.headers, e.occurred_at"
-                + " from (select id, event_seq from hand.job order by id limit " + QueueFigure.BATCH
-                + " for update skip locked) j"
-                + " join hand.event e on e.seq = j.event_seq join hand.entity n on n.no = e.entity_no");
-        delete = connection.prepareStatement("delete from hand.job where id = any (?)");
+        select = connection.prepareStatement(Sql.named("hand-claim-jobs"));
+        delete = connection.prepareStatement(Sql.named("hand-delete-jobs"));
     }
 
     /** Writes events, and a job of each for each instance. */
     static void fill(Way way, TestDatabase database, int instances, int jobs) throws SQLException {
-        long before = database.number("select coalesce(max(seq), 0) from hand.event");
+        long before = database.number(Sql.named("hand-read-last-event"));
         way.fill(jobs / instances);
         database.execute(TABLE);
-        database.execute(FILL.formatted(instances, before));
+        database.execute(FILL, instances, before);
     }
 
     @Override

@@ -35,16 +35,14 @@ final class HandLoop implements Delivery, Runnable {
     private HandLoop(Connection connection, Handler handler) throws SQLException {
         this.connection = connection;
         this.handler = handler;
-        select = connection.prepareStatement("select o.id, n.id, e.version, e.type, e.payload, e.headers, e.occurred_at"
-                + " from hand.outbox o join hand.event e on e.seq = o.event_seq join hand.entity n on n.no = e.entity_no"
-                + " order by o.id limit " + BATCH);
-        delete = connection.prepareStatement("delete from hand.outbox where id = any (?)");
+        select = connection.prepareStatement(Sql.named("hand-read-outbox"));
+        delete = connection.prepareStatement(Sql.named("hand-delete-outbox"));
     }
 
     static HandLoop start(Connection connection, Handler handler) throws SQLException {
         connection.setAutoCommit(true);
         try (Statement statement = connection.createStatement()) {
-            statement.execute("listen " + HandWay.CHANNEL);
+            statement.execute(Sql.named("hand-listen"));
         }
         HandLoop loop = new HandLoop(connection, handler);
         loop.readyAt = System.nanoTime();

@@ -15,45 +15,10 @@ import java.sql.Statement;
 final class HandWay implements Way {
 
     /** The channel that appends notify. */
-    static final String CHANNEL = "hand";
-
-    private static final String TABLES = """
-            create schema if not exists hand;
-            create table if not exists hand.entity (
-                no bigint generated always as identity primary key,
-                version bigint not null,
-                tenant text not null, type text not null, id text not null,
-                unique (tenant, type, id)) with (fillfactor = 80);
-            create table if not exists hand.event (
-                seq bigint generated always as identity primary key,
-                entity_no bigint not null,
-                version bigint not null,
-                occurred_at timestamptz not null default clock_timestamp(),
-                id uuid not null,
-                type text not null,
-                payload jsonb not null,
-                headers jsonb,
-                unique (entity_no, version));
-            create table if not exists hand.outbox (
-                id bigint generated always as identity primary key,
-                event_seq bigint not null,
-                stream integer not null,
-                partition integer not null);
-            """;
+    private static final String TABLES = Sql.named("hand-create-tables");
 
     /** Entities change in turn; each transaction takes a thousand rows, so that no row changes twice in one. */
-    private static final String FILL = """
-            with changed as (
-                insert into hand.entity as e (version, tenant, type, id)
-                select 1, 'default', '%s', 'e' || n from generate_series(0, ? - 1) n
-                on conflict (tenant, type, id) do update set version = e.version + 1
-                returning no, version),
-            written as (
-                insert into hand.event (entity_no, version, id, type, payload)
-                select no, version, gen_random_uuid(), '%s', ?::jsonb from changed
-                returning seq)
-            insert into hand.outbox (event_seq, stream, partition) select seq, 1, 0 from written
-            """.formatted(ENTITY_TYPE, EVENT_TYPE);
+    private static final String FILL = Sql.named("hand-fill-outbox");
 
     private final HikariDataSource pool;
     private final boolean notifying;

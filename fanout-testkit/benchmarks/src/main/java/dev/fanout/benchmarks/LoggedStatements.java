@@ -86,8 +86,8 @@ final class LoggedStatements {
 
     private static void logStatements(Bench bench, String which) {
         try (TestDatabase any = bench.server().createDatabase()) {
-            any.execute("alter system set log_statement = '" + which + "'");
-            any.execute("select pg_reload_conf()");
+            any.execute(Sql.named("log-" + which));
+            any.execute(Sql.named("reload-settings"));
         }
     }
 }

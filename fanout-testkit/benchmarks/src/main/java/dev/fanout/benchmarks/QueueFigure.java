@@ -99,7 +99,7 @@ final class QueueFigure implements Figure {
 
     /** Every round begins with nothing left to be cleaned up, counted or written of the one before. */
     static void settle(TestDatabase database) {
-        database.execute("vacuum");
+        database.execute(Sql.named("vacuum"));
         DrainFigure.settle(database);
     }
 }

@@ -34,11 +34,7 @@ final class RebuildFigure implements Figure {
     private static final int FETCH = 4_096;
     private static final Duration PATIENCE = Duration.ofMinutes(30);
 
-    private static final String HISTORY = """
-            select e.entity_no, e.version, e.size, e.id, e.type, e.deleted, e.headers::text, e.occurred_at, t.tenant, t.type, t.id,
-                   e.payload::text
-              from fanout.event e join fanout.entity t on t.no = e.entity_no
-             order by e.entity_no, e.version""";
+    private static final String HISTORY = Sql.named("read-history");
 
     /** Does nothing but look at the clock. */
     static final class Nothing implements Projection {
@@ -85,7 +81,7 @@ final class RebuildFigure implements Figure {
                     Fanout<Connection> fanout = engine(pool, nothing)) {
                 fanout.start();
                 fill(fanout, pool, events);
-                database.execute("vacuum analyze");
+                database.execute(Sql.named("vacuum-analyze"));
                 compare(bench, fanout, database, nothing);
                 fill(fanout, pool, Math.max(0, bench.form().heap() - events));
             }

@@ -21,6 +21,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class RollupFigure implements Figure {
 
+    private static final String ADD = Sql.named("add-to-hot");
+
     private static final int PARTITIONS = 4;
 
     @Override
@@ -46,8 +48,7 @@ final class RollupFigure implements Figure {
         int events = bench.form().drain();
         Timed timed = new Timed(projection);
         try (TestDatabase database = bench.server().createDatabase()) {
-            database.execute("create table hot (id int primary key, entities bigint, amount numeric)");
-            database.execute("insert into hot values (1, 0, 0)");
+            database.execute(Sql.named("create-hot"));
             Family.publish(database, PARTITIONS, events);
             try (Family family = Family.start(
                     database, PARTITIONS, Map.of("hot", c -> c.fromBeginning().transactional(timed)))) {
@@ -58,8 +59,7 @@ final class RollupFigure implements Figure {
     }
 
     private static Outcome update(Event event, Connection tx) throws SQLException {
-        try (PreparedStatement add =
-                tx.prepareStatement("update hot set entities = entities + 1, amount = amount + ? where id = 1")) {
+        try (PreparedStatement add = tx.prepareStatement(ADD)) {
             add.setLong(1, event.version());
             add.executeUpdate();
         }

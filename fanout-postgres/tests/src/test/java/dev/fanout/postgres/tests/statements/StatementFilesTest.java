@@ -25,6 +25,7 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -34,6 +35,7 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.postgresql.util.PSQLState;
 
 @FanoutTest
 class StatementFilesTest {
@@ -57,6 +59,62 @@ class StatementFilesTest {
                         plan(database, part);
                     }
                 }));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> every_statement_of_the_testkit_can_be_planned(TestDatabase database) throws IOException {
+        return planAll(database, "fanout-testkit/src/main/resources/dev/fanout/testkit/sql");
+    }
+
+    @TestFactory
+    Stream<DynamicTest> every_statement_of_the_example_can_be_planned(TestDatabase database) throws IOException {
+        return planAll(
+                database,
+                "docs/examples/jdk-catalog/src/main/resources/dev/fanout/examples/jdkcatalog",
+                "create-tables");
+    }
+
+    @TestFactory
+    Stream<DynamicTest> every_statement_of_the_benchmarks_can_be_planned(TestDatabase database) throws IOException {
+        Shop.on(database.dataSource()).close();
+        return planAll(
+                database,
+                "fanout-testkit/benchmarks/src/main/resources/dev/fanout/benchmarks",
+                "hand-create-tables",
+                "hand-create-jobs",
+                "create-hot");
+    }
+
+    /** Runs the files of another module that make its tables, and plans the others. */
+    private static Stream<DynamicTest> planAll(TestDatabase database, String folder, String... tables)
+            throws IOException {
+        Map<String, String> files = new TreeMap<>(texts(Path.of("../..", folder)));
+        for (String name : tables) {
+            database.execute(Objects.requireNonNull(files.remove(name), name));
+        }
+        assertThat(files).isNotEmpty();
+        return files.entrySet().stream()
+                .map(file -> dynamicTest(file.getKey(), () -> {
+                    assertThat(file.getValue()).as("header").startsWith("-- ");
+                    String sql = file.getValue()
+                            .replaceAll("(?m)^--.*", "")
+                            .replace("{{database}}", "some_database")
+                            .replace("{{template}}", "template0");
+                    for (String part : sql.strip().split(";\\s*\n", -1)) {
+                        planOrParse(database, part.strip());
+                    }
+                }));
+    }
+
+    /** What can be neither planned nor rolled back, such as CREATE DATABASE, is refused in a transaction after it was parsed. */
+    private static void planOrParse(TestDatabase database, String sql) throws SQLException {
+        try {
+            plan(database, sql);
+        } catch (SQLException e) {
+            if (!PSQLState.ACTIVE_SQL_TRANSACTION.getState().equals(e.getSQLState())) {
+                throw e;
+            }
+        }
     }
 
     /** What the script grants is kept by hand. */

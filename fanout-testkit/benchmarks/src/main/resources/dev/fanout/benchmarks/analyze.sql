@@ -1,0 +1,2 @@
+-- Gives the planner statistics of what was filled in.
+analyze

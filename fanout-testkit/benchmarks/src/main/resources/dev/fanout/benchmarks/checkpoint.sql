@@ -1,0 +1,2 @@
+-- Writes out what is dirty, so that the next measurement does not pay for it.
+checkpoint

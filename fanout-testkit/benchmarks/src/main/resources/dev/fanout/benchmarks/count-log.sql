@@ -1,0 +1,2 @@
+-- Counts what has been published.
+select count(*) from fanout.log

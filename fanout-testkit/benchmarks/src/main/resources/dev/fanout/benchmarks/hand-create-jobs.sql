@@ -1,0 +1,5 @@
+-- The table of the hand-written job queue.
+create table if not exists hand.job (
+    id bigint generated always as identity primary key,
+    instance bigint not null,
+    event_seq bigint not null)

@@ -1,0 +1,2 @@
+-- Listens for hand-notify.sql.
+listen hand

@@ -1,0 +1,2 @@
+-- Wakes the hand-written loop.
+select pg_notify('hand', '')

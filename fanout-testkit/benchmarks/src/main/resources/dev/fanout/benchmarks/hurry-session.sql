@@ -1,0 +1,2 @@
+-- Lets this session commit without waiting for the disk.
+set synchronous_commit = off

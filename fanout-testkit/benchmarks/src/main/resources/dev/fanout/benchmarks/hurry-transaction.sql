@@ -1,0 +1,2 @@
+-- Lets this transaction commit without waiting for the disk.
+set local synchronous_commit = off

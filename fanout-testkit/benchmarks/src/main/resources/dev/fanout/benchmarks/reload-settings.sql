@@ -1,0 +1,2 @@
+-- Puts changed settings into effect.
+select pg_reload_conf()

@@ -1,0 +1,2 @@
+-- Leaves the history as it is after a long life: vacuumed, and known to the planner.
+vacuum analyze

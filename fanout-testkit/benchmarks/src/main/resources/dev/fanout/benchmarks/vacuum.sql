@@ -1,0 +1,2 @@
+-- Removes the dead rows of the round before.
+vacuum
