@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 /** What can be seen only in the sources. */
 class SourcesTest {
 
-    /** A statement in a string: upper or lower case, at its beginning. */
+    /** A statement in a string: upper or lower case, at its beginning or at that of a line of a text block. */
     private static final Pattern SQL = Pattern.compile(
-            "\"\\s*(select|insert\\s+into|update\\s+\\S+\\s+set|delete\\s+from|with\\s+\\w+\\s+as|create\\s+(table|schema|index)"
+            "(\"|^)\\s*(select(?![.-]| =)|insert\\s+into|update\\s+\\S+\\s+set|delete\\s+from|with\\s+\\w+\\s+as|create\\s+(table|schema|index)"
                     + "|alter\\s+table|drop\\s+(table|schema)|listen\\s|notify\\s|lock\\s+table)\\b",
             Pattern.CASE_INSENSITIVE);
 
@@ -29,13 +29,24 @@ class SourcesTest {
 
     @Test
     void sql_lives_in_sql_files_only() {
-        assertThat(linesMatching(SQL, "fanout-core/src/main", "fanout-postgres/src/main", "fanout-testkit/src/main"))
+        assertThat(linesMatching(
+                        SQL,
+                        "fanout-core/src/main",
+                        "fanout-postgres/src/main",
+                        "fanout-testkit/src/main",
+                        "fanout-testkit/benchmarks/src/main",
+                        "docs/examples/jdk-catalog/src/main"))
                 .isEmpty();
     }
 
     @Test
     void the_rule_about_sql_would_notice_some() {
-        assertThat(List.of("x = \"select 1\"", "\" INSERT  INTO t\"", "\"update t set a = 1\"", "\"with a as (\""))
+        assertThat(List.of(
+                        "x = \"select 1\"",
+                        "    select a",
+                        "\" INSERT  INTO t\"",
+                        "\"update t set a = 1\"",
+                        "\"with a as (\""))
                 .allMatch(line -> SQL.matcher(line).find());
         assertThat(List.of("\"selected\"", "\"update the index\"", "\"with \" + name", "\"insert\""))
                 .noneMatch(line -> SQL.matcher(line).find());
@@ -49,7 +60,7 @@ class SourcesTest {
 
     @Test
     void every_package_of_the_engine_is_on_the_map() {
-        String map = String.join("\n", read(ROOT.resolve("docs/architecture.md")));
+        String map = String.join("\n", read(ROOT.resolve("docs/code-map.md")));
         assertThat(javaFiles("fanout-core/src/main/java/dev/fanout/internal"))
                 .extracting(file -> String.valueOf(file.getParent().getFileName()))
                 .allSatisfy(name -> assertThat(map)
