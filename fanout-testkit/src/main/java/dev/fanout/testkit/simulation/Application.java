@@ -2,13 +2,14 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.Append;
+import dev.fanout.Appended;
 import dev.fanout.EntityRef;
-import dev.fanout.FanoutException;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.Readers.Written;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The application: opens transactions, several at a time and interleaved, appends in them through this or that process, and
@@ -19,6 +20,7 @@ final class Application {
     private final World world;
     private final Cluster cluster;
     private final Readers readers;
+    private final AppendRules rules;
     private final List<Session> open = new ArrayList<>();
     private boolean over;
     private int appends;
@@ -28,6 +30,7 @@ final class Application {
         this.world = world;
         this.cluster = cluster;
         this.readers = new Readers(world, cluster);
+        this.rules = new AppendRules(world, cluster.api().store().appends());
     }
 
     void start() {
@@ -116,17 +119,16 @@ final class Application {
 
         /** What another transaction has locked is tried again later, and given up in the end: that also solves deadlocks. */
         private void append() {
-            try {
-                Append append = random();
+            Append append = random();
+            Optional<Appended> appended = rules.append(node, tx, append, Integer.toString(appends));
+            if (appended.isPresent()) {
                 String lastType =
                         append.events().get(append.events().size() - 1).type();
-                written.add(new Written(node.fanout().append(tx, append), lastType));
+                written.add(new Written(appended.get(), lastType));
                 left--;
-            } catch (FanoutException refused) {
-                if (++refusals > 5) {
-                    left = 0;
-                    rollback();
-                }
+            } else if (++refusals > 5) {
+                left = 0;
+                rollback();
             }
         }
 
@@ -145,6 +147,7 @@ final class Application {
         private void commit() {
             end();
             tx.commit();
+            rules.ended(tx, true);
             world.model().committed(written.stream().map(Written::appended).toList());
             if (world.random().nextBoolean() && node.isAlive()) {
                 node.fanout().committed();
@@ -155,6 +158,7 @@ final class Application {
         void rollback() {
             end();
             tx.rollback();
+            rules.ended(tx, false);
         }
 
         private void end() {

@@ -5,6 +5,10 @@ package dev.fanout.testkit.simulation;
 public enum Invariant {
     /** An event is published if and only if its transaction committed. */
     COMMITTED_ONLY("what is published was committed"),
+    /** An entity's state and version are those of its last append that was committed. */
+    NO_ORPHAN("an entity's state and version are committed with its events, or not at all"),
+    /** An append does not depend on any child, relay or other node. */
+    APPEND("an append succeeds at once, but for the application's own locks and faults of the database"),
     /** Positions of a partition are dense, and every committed row gets one of them. */
     DENSE_LOG("positions are dense, and nothing is published twice"),
     /** Within an entity, the order of the log is the order of the versions. */
