@@ -17,11 +17,14 @@ enum BrokenEngine {
             "if (token(lease.resource()) < 0) {"),
 
     TWO_SNAPSHOTS(
-            1,
-            "the relay takes who still ran for ended, as a later snapshot than the one that showed the rows would say",
+            431,
+            "the relay asks what still runs in a second statement, with a later snapshot than the one that showed the rows",
             "dev.fanout.internal.relay.RelayWorker",
             "known.frontier.saw(look, full);",
-            "known.frontier.saw(new Outbox.Publication(look.placed(), Long.MAX_VALUE, look.next()), full);"),
+            // a look behind all ids finds no row, and only says what runs
+            "known.frontier.saw(new Publication(look.placed(), outbox.publish(new Outbox.Request(lease, lane,"
+                    + " new dev.fanout.spi.Frontier(Integer.MAX_VALUE, List.of()), false, false, 1, 0, false, Map.of(), false))"
+                    + ".running(), look.next()), full);"),
 
     ACKNOWLEDGED_BEFORE_THE_EFFECT(
             0, "a slab is acknowledged whatever the projection said", "dev.fanout.internal.cursor.Delivery", """
@@ -54,11 +57,12 @@ enum BrokenEngine {
             "journal.put(cursors, new Place(attachment.no(), partition), new Cursor(0, 0, Counts.NONE));"),
 
     WALL_CLOCK_FOR_LIVENESS(
-            9,
-            "who is alive is noted by the wall clock, and asked for by the other one",
-            "dev.fanout.internal.node.Reconciler",
-            "liveness.saw(survey.nodes(), platform.nanoTime());",
-            "liveness.saw(survey.nodes(), System.currentTimeMillis() * 1_000_000);"),
+            30,
+            "the wall clock decides who is alive",
+            "dev.fanout.internal.LocalNode",
+            // the reconciler reads its clock for nothing else
+            "platform, listener, this::reconcileSoon);",
+            "new " + WallClock.class.getName() + "(platform, store.retention()::now), listener, this::reconcileSoon);"),
 
     NO_CHECK_OF_THE_TAIL(
             164,
@@ -230,6 +234,20 @@ enum BrokenEngine {
     /** The seed that caught it when it was looked up last, and likely still does. */
     long seed() {
         return seed;
+    }
+
+    /** Whether it takes back what mended a fault that the simulation had found, which may be a rare one. */
+    boolean isRegression() {
+        return switch (this) {
+            case WAITING_FOR_OTHERS_LEFT_OUT,
+                    SET_ASIDE_AS_NEW,
+                    REBUILT_EARLY,
+                    HISTORY_READ_AHEAD,
+                    DISCARDED_AS_PARKED,
+                    ASKED_AT_ONCE_AGAIN,
+                    EMPTIED_AND_LEFT -> true;
+            default -> false;
+        };
     }
 
     /** The class whose source is changed. */
