@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.simulation;
+
+import org.junit.jupiter.api.Test;
+
+/**
+ * Seeds that showed a fault, and still draw the options that they drew then; older ones are in {@link RegressionsTest}. What happens
+ * under those options changes with the engine: {@code docs/reliability.md} says which of them still meet their fault.
+ */
+class DrawnRegressionsTest {
+
+    @Test
+    void what_a_rebuild_has_set_aside_comes_again_as_a_replay() {
+        Simulation.seeded(1149).run();
+    }
+
+    @Test
+    void who_waits_rests_while_the_database_is_away() {
+        Simulation.seeded(95).run();
+    }
+
+    @Test
+    void a_queue_that_begins_anew_gives_no_event_twice() {
+        Simulation.seeded(4383).run();
+    }
+
+    @Test
+    void a_rebuild_goes_on_when_a_crash_has_undone_its_end() {
+        Simulation.seeded(13377).run();
+        Simulation.seeded(58199).run();
+    }
+
+    @Test
+    void an_item_is_not_taken_for_one_that_had_its_number_before_a_crash() {
+        Simulation.seeded(2005225).run();
+    }
+
+    @Test
+    void the_rest_of_a_slab_is_not_delivered_under_the_next_lease() {
+        Simulation.seeded(36595).run();
+    }
+
+    @Test
+    void a_store_that_a_stale_owner_has_emptied_is_filled_again() {
+        Simulation.seeded(1421).run();
+    }
+
+    @Test
+    void a_store_that_was_emptied_while_the_database_was_away_is_filled_again() {
+        Simulation.seeded(31610).run();
+    }
+
+    @Test
+    void the_end_of_a_slab_is_not_left_out_when_the_next_is_smaller() {
+        Simulation.seeded(110178).run();
+    }
+}
