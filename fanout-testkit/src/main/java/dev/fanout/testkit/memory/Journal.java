@@ -74,7 +74,12 @@ final class Journal {
     }
 
     boolean hasChanges() {
-        return open.stream().anyMatch(undo -> !undo.ofSequence());
+        for (Undo undo : open) {
+            if (!undo.ofSequence()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     void rollback() {

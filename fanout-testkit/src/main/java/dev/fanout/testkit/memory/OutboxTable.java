@@ -90,6 +90,9 @@ final class OutboxTable {
     /** The rows beyond the frontier and in the ranges missing below it, by ascending id. */
     List<Row> rows(int lane, Frontier frontier) {
         SortedMap<Long, Row> rows = lane(lane);
+        if (rows.isEmpty()) {
+            return List.of();
+        }
         List<Row> found = new ArrayList<>();
         frontier.missing()
                 .forEach(range ->

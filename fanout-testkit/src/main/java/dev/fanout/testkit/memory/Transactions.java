@@ -89,9 +89,10 @@ final class Transactions {
 
     /** The lowest id that still runs; all below have ended. */
     long running() {
-        return open.stream()
-                .flatMapToLong(transaction -> transaction.id().stream())
-                .min()
-                .orElse(next());
+        long lowest = next();
+        for (MemoryTransaction transaction : open) {
+            lowest = Math.min(lowest, transaction.id().orElse(lowest));
+        }
+        return lowest;
     }
 }

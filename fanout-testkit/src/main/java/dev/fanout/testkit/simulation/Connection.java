@@ -69,6 +69,9 @@ final class Connection {
 
     private void before() {
         stall();
+        if (isDown() || !world.isUp()) {
+            world.calledInVain(process);
+        }
         requireUp();
         if (world.chance(Fault.OUTAGES, 0.003)) {
             throw lost("before the call");
@@ -85,7 +88,7 @@ final class Connection {
 
     /** MUST NOT be in a transaction with locks: who waits for them would wait for ever on this one thread. */
     private void stall() {
-        boolean locked = open.stream().anyMatch(tx -> tx.id().isPresent());
+        boolean locked = !open.isEmpty() && open.stream().anyMatch(tx -> tx.id().isPresent());
         if (!locked && world.chance(Fault.STALLS, 0.0015)) {
             process.standStill(world.upTo(world.options().lease().multipliedBy(2)));
         }

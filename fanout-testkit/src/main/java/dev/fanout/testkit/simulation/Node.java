@@ -39,6 +39,7 @@ final class Node {
         FanoutBuilder<MemoryTransaction> builder = Fanout.builder(
                         new UnreliableStore(witness, connection, wakes, world.lines()))
                 .nodeName(name)
+                .codec(new Numbers())
                 .settings(settings());
         declare(builder);
         this.fanout = builder.build();

@@ -98,10 +98,10 @@ final class Published {
     private static Entry entry(Attached to, Event event, PublishedLog log) {
         long position = to.place(log.partition()).cursor.position();
         Entry found = null;
-        List<Entry> of = log.of(event.entity());
+        List<Entry> of = log.copiesOf(event.id());
         for (int i = of.size() - 1; i >= 0; i--) {
             Entry entry = of.get(i);
-            if (entry.id().equals(event.id()) && (found == null || entry.position() >= position)) {
+            if (entry.entity().equals(event.entity()) && (found == null || entry.position() >= position)) {
                 found = entry;
             }
         }

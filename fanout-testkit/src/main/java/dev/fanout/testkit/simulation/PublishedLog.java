@@ -21,6 +21,7 @@ final class PublishedLog {
     private final Verdict verdict;
     private final List<Entry> entries = new ArrayList<>();
     private final Map<EntityRef, List<Entry>> byEntity = new HashMap<>();
+    private final Map<UUID, List<Entry>> byId = new HashMap<>();
     private final BitSet removed = new BitSet();
     private long first;
 
@@ -60,6 +61,7 @@ final class PublishedLog {
                 record.event().type());
         entries.add(entry);
         of.add(entry);
+        byId.computeIfAbsent(entry.id(), id -> new ArrayList<>(1)).add(entry);
         return entry;
     }
 
@@ -69,6 +71,7 @@ final class PublishedLog {
         entries.subList((int) head, entries.size()).clear();
         gone.forEach(entry ->
                 byEntity.getOrDefault(entry.entity(), new ArrayList<>()).remove(entry));
+        gone.forEach(entry -> copiesOf(entry.id()).remove(entry));
         return gone;
     }
 
@@ -128,6 +131,11 @@ final class PublishedLog {
     /** Those of an entity, oldest first. */
     List<Entry> of(EntityRef entity) {
         return byEntity.getOrDefault(entity, List.of());
+    }
+
+    /** Those of one event, oldest first: a stream child may pass it on more than once. */
+    List<Entry> copiesOf(UUID id) {
+        return byId.getOrDefault(id, List.of());
     }
 
     /** Whether the entity was as far before: a stream child that was attached anew passed it on again. */

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class World implements Verdict {
 
     private static final long ENDLESS = 1_000_000;
+    private static final long IN_VAIN = 10_000;
     private static final List<String> TENANTS = List.of(EntityRef.DEFAULT_TENANT, "acme");
 
     private final Options options;
@@ -40,6 +41,8 @@ final class World implements Verdict {
     private long steps;
     private long asked;
     private long askedAt;
+    private long called;
+    private long calledAt;
 
     @Nullable
     private BrokenInvariantError broken;
@@ -105,6 +108,16 @@ final class World implements Verdict {
         if (asked > ENDLESS) {
             broken(Invariant.PROGRESS, process + " asked for the time " + asked + " times in one moment");
             throw new IllegalStateException(process + " turns in circles");
+        }
+    }
+
+    /** Calls a database that is away. No work gets done by that, so far fewer calls tell of a circle. */
+    void calledInVain(VirtualProcess process) {
+        long now = now();
+        called = now == calledAt ? called + 1 : 0;
+        calledAt = now;
+        if (called > IN_VAIN) {
+            broken(Invariant.PROGRESS, process + " called a database that is away " + called + " times in one moment");
         }
     }
 

@@ -15,11 +15,18 @@ import org.jspecify.annotations.Nullable;
 /** The time and the tasks that several virtual processes share. */
 final class Timeline {
 
-    private record Task(long no, VirtualPlatform process, long due, Runnable work) {}
+    private record Task(long no, VirtualPlatform process, long due, Runnable work) implements Comparable<Task> {
+
+        @Override
+        public int compareTo(Task other) {
+            return due != other.due ? Long.compare(due, other.due) : Long.compare(no, other.no);
+        }
+    }
+
+    private static final Comparator<Task> AS_ADDED = Comparator.comparingLong(Task::no);
 
     private final Random choices;
-    private final NavigableSet<Task> tasks =
-            new TreeSet<>(Comparator.comparingLong(Task::due).thenComparingLong(Task::no));
+    private final NavigableSet<Task> tasks = new TreeSet<>();
     private long now;
     private long count;
 
@@ -68,7 +75,7 @@ final class Timeline {
                 due.add(task);
             }
         }
-        due.sort(Comparator.comparingLong(Task::no));
+        due.sort(AS_ADDED);
         return due.isEmpty() ? null : due.get(choices.nextInt(due.size()));
     }
 }
