@@ -51,6 +51,11 @@ class DrawnRegressionsTest {
     }
 
     @Test
+    void who_waits_below_a_detached_parent_is_told_the_truth() {
+        Simulation.seeded(4367).run();
+    }
+
+    @Test
     void the_end_of_a_slab_is_not_left_out_when_the_next_is_smaller() {
         Simulation.seeded(110178).run();
     }

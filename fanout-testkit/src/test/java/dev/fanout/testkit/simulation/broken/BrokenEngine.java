@@ -10,7 +10,7 @@ package dev.fanout.testkit.simulation.broken;
  */
 enum BrokenEngine {
     NO_FENCE(
-            7,
+            8,
             "a stale owner's write is not refused",
             "dev.fanout.testkit.memory.LeaseTable",
             "if (!isOwned(lease)) {",
@@ -215,7 +215,14 @@ enum BrokenEngine {
             "nobody knows of a store that a stale owner has emptied",
             "dev.fanout.internal.rebuild.RebuildWorker",
             "lacking = lacking || history.emptied(lease, rebuild);",
-            "lacking = false;");
+            "lacking = false;"),
+
+    NEVER_BELOW_A_DETACHED_PARENT(
+            4367,
+            "who waits below a detached parent that the process does not know is told that the event never comes",
+            "dev.fanout.internal.Awaiting",
+            "|| beyond(way, layout).anyMatch(appended.streams()::contains);",
+            ";");
 
     private final long seed;
     private final String sentence;
@@ -245,7 +252,8 @@ enum BrokenEngine {
                     HISTORY_READ_AHEAD,
                     DISCARDED_AS_PARKED,
                     ASKED_AT_ONCE_AGAIN,
-                    EMPTIED_AND_LEFT -> true;
+                    EMPTIED_AND_LEFT,
+                    NEVER_BELOW_A_DETACHED_PARENT -> true;
             default -> false;
         };
     }
