@@ -57,15 +57,15 @@ enum BrokenEngine {
             "journal.put(cursors, new Place(attachment.no(), partition), new Cursor(0, 0, Counts.NONE));"),
 
     WALL_CLOCK_FOR_LIVENESS(
-            30,
+            19,
             "the wall clock decides who is alive",
             "dev.fanout.internal.LocalNode",
             // the reconciler reads its clock for nothing else
-            "platform, listener, this::reconcileSoon);",
-            "new " + WallClock.class.getName() + "(platform, store.retention()::now), listener, this::reconcileSoon);"),
+            "platform, listener, outages,",
+            "new " + WallClock.class.getName() + "(platform, store.retention()::now), listener, outages,"),
 
     NO_CHECK_OF_THE_TAIL(
-            164,
+            96,
             "a relay publishes although the log has lost what it remembers",
             "dev.fanout.internal.relay.RelayWorker",
             "known.tails,",
@@ -93,7 +93,7 @@ enum BrokenEngine {
             "return counts;"),
 
     SLEEP_WITHOUT_THE_WAIT(
-            16,
+            28,
             "the relay sleeps while transactions run that found it awake",
             "dev.fanout.internal.relay.Wakefulness",
             "if (look.running() >= horizon) {",
@@ -197,7 +197,7 @@ enum BrokenEngine {
             ""),
 
     APPLIED_TOO_EARLY(
-            3,
+            2,
             "who waits is told that an event is applied when the one before it is",
             "dev.fanout.internal.Question",
             "if (gate.isPresent() && gate.get().version() >= version) {",
