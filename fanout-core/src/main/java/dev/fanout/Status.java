@@ -61,12 +61,13 @@ public record Status(List<Lane> lanes, List<Child> children, Optional<Instant> h
      * @param gated how many were not newer than what had been applied
      * @param skipped how many the projection skipped
      * @param filtered how many the child's filter kept out
-     * @param parked how many are set aside at the moment
+     * @param parked how many are set aside at the moment; those of a rebuild are counted up to 10,000
      * @param discarded how many were set aside and given up
      * @param lost how many were not in the log any more
      * @param needsRebuild whether the child, in any partition, missed records since its attachment, may hold what the database has
      *     lost in a restore, or was found by a drill to differ from its history
-     * @param lag what is published, due, and not examined
+     * @param lag what is published, due, and not examined; and, while a rebuild in place has yet to fill the partition, its share of what
+     *     is left of the history, which is as late as the rebuild is old
      * @param apply what the last event took from its publication, or from when it was due, until it was acknowledged
      * @param failure what failed last, whether or not it has succeeded since
      * @param drill what the last drill of the child has come to, in all its partitions; empty if it never had one, or was rebuilt since
@@ -153,10 +154,10 @@ public record Status(List<Lane> lanes, List<Child> children, Optional<Instant> h
     /**
      * Returns whether nothing waits anywhere.
      *
-     * @return true if the outbox is empty and every child is at its stream's head
+     * @return true if the outbox is empty, every child is at its stream's head, and none is being filled in place
      */
     public boolean isDrained() {
-        return waiting() == 0 && children.stream().allMatch(child -> child.pending() == 0);
+        return waiting() == 0 && children.stream().allMatch(child -> child.pending() == 0 && child.lag().events() == 0);
     }
 
     /**

@@ -33,10 +33,12 @@ public interface Distances {
      * @param cursor where the child stands
      * @param needsRebuild whether it missed records
      * @param due how many records are old enough for it and not examined
-     * @param age how long the oldest of them has been due; zero if there are none
+     * @param age how long the oldest of them has been due, or the rebuild has lasted that is yet to fill it, whichever is longer; zero if
+     *     there is neither
      * @param apply what the last examined record took from when it was due until it was acknowledged; zero if there is none
      * @param failure what failed last
      * @param drill what the child's newest rebuild has come to, if that was a drill, is done, and ended since the child was attached
+     * @param ofHistory what it lacks of the history
      */
     record Place(
             String child,
@@ -49,7 +51,22 @@ public interface Distances {
             Duration age,
             Duration apply,
             Optional<Status.Failure> failure,
-            Optional<Status.Drill> drill) {}
+            Optional<Status.Drill> drill,
+            OfHistory ofHistory) {}
+
+    /**
+     * What a partition lacks of the history, of which its cursor knows nothing.
+     *
+     * @param unfilled how many events a rebuild has yet to look at. Partitions that are not through share evenly what is left of its total,
+     *     the last ones taking the odd events, and have at least 1; any other has 0
+     * @param examined how many it has looked at in this partition; 0 where nothing is unfilled
+     * @param parked how many events a rebuild has set aside that still are, up to {@link #MOST_PARKED}
+     */
+    record OfHistory(long unfilled, long examined, long parked) {
+
+        /** Where counting ends: a rebuild may have set aside all of the history. */
+        public static final int MOST_PARKED = 10_000;
+    }
 
     /**
      * All of it.

@@ -202,10 +202,10 @@ public final class Monitor implements Worker {
     }
 
     private Status.Lane judge(Lane lane, long now) {
-        Lag lag = judge(resource(lane.lane()), lane.waiting(), lane.age(), now);
+        State state = trend(resource(lane.lane())).judge(now, lane.waiting(), lane.age());
         return new Status.Lane(
                 lane.lane(),
-                isAlive(lane, now) ? lag : new Lag(lag.events(), lag.age(), State.STUCK),
+                new Lag(lane.waiting(), lane.age(), isAlive(lane, now) ? state : State.STUCK),
                 lane.silence(),
                 lane.asleep(),
                 lane.relay());
@@ -228,14 +228,25 @@ public final class Monitor implements Worker {
                 counts.gated(),
                 counts.skipped(),
                 counts.filtered(),
-                counts.parked(),
+                counts.parked() + place.ofHistory().parked(),
                 counts.discarded(),
                 counts.lost(),
                 place.needsRebuild(),
-                judge(resource(place.child(), place.partition()), place.due(), age(place, now), now),
+                lag(place, now),
                 place.apply(),
                 place.failure(),
                 place.drill());
+    }
+
+    /**
+     * A partition's share of what a rebuild has left moves with the others, too. So whether its lag falls is judged by what it has examined
+     * itself.
+     */
+    private Lag lag(Place place, long now) {
+        Duration age = age(place, now);
+        long level = place.due() - place.ofHistory().examined();
+        State state = trend(resource(place.child(), place.partition())).judge(now, level, age);
+        return new Lag(place.due() + place.ofHistory().unfilled(), age, state);
     }
 
     /**
@@ -256,9 +267,8 @@ public final class Monitor implements Worker {
         return place.age();
     }
 
-    private Lag judge(String resource, long events, Duration age, long now) {
-        Trend trend = trends.computeIfAbsent(resource, first -> new Trend(limits));
-        return new Lag(events, age, trend.judge(now, events, age));
+    private Trend trend(String resource) {
+        return trends.computeIfAbsent(resource, first -> new Trend(limits));
     }
 
     private static Map<String, Lag> lags(Status status) {

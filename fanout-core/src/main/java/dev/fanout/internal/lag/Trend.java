@@ -41,7 +41,7 @@ final class Trend {
      * Judges a reading.
      *
      * @param now when, on a monotonic clock
-     * @param events how many wait
+     * @param events how many wait, counted from any level: only its changes matter
      * @param age how late the oldest is
      */
     State judge(long now, long events, Duration age) {

@@ -83,7 +83,8 @@ public final class PostgresDistances implements Distances {
                 orZero(row, "age"),
                 orZero(row, "took"),
                 failure(row),
-                drill(row));
+                drill(row),
+                new OfHistory(row.getLong("unfilled"), row.getLong("examined"), row.getLong("parked_of_history")));
     }
 
     private static Counts counts(ResultSet row) throws SQLException {

@@ -52,6 +52,9 @@ create table ${schema}.predecessor (
 -- What was a replay when it was set aside is one when it comes again.
 alter table ${schema}.parked_event add column replayed boolean not null default false;
 
+-- What was set aside out of the history has a position that no log comes to, from 2^62 on. No cursor counts it: the view progress does.
+create index parked_event_of_history on ${schema}.parked_event (attachment, partition, position) where position >= 4611686018427387904;
+
 -- Streams whose history is no longer whole: events before that time were pruned.
 create table ${schema}.pruned (
     stream integer     primary key,

@@ -82,13 +82,37 @@ select n.lane,
        and not exists (select from ${schema}.attachment a where a.target = s.no and a.detached_at is null)
      order by h.committed_at desc limit 1) t on true;
 
+-- The partitions that a rebuild has yet to fill.
+-- unfilled: how many events of the history are left. Only the engine knows which entities are a partition's, so those that are not through
+--           share what is left of the total evenly; none has less than 1
+-- MATERIALIZED, so that it is read once, and not for each partition of each child.
+create view ${schema}.filling as
+with place as materialized (
+    select r.attachment, r.began_at, p.partition, coalesce(h.examined, 0) as examined, coalesce(h.through, false) as through,
+           r.events - coalesce(sum(h.examined) over (partition by r.no), 0)::bigint as remaining
+      from ${schema}.rebuild r
+      join ${schema}.attachment a on a.no = r.attachment
+      join ${schema}.stream s on s.no = a.stream
+     cross join lateral (select ${schema}.span(0, s.partitions)::integer as partition) p
+      left join lateral (select l.examined, l.through from ${schema}.rebuild_place l
+                          where l.rebuild = r.no and l.partition = p.partition order by l.step desc limit 1) h on true
+     where r.state in ('EMPTYING', 'FILLING')
+)
+select k.attachment, k.partition, k.began_at, k.examined,
+       greatest((k.remaining + row_number() over (w order by k.partition) - 1) / count(*) over w, 1) as unfilled
+  from place k
+ where not k.through
+window w as (partition by k.attachment);
+
 -- Where each child stands in each partition.
 -- head:  the position behind the last published record
 -- due:   the position of the first record that is not old enough for a child with a delay; head for all others. Times never fall within
 --        a partition, so it is found by halving: twenty probes for a million pending. What retention has removed was due
--- age:   since the first record that is due and not examined could have been delivered
+-- age:   since the first record that is due and not examined could have been delivered, or since the rebuild began that fills it
 -- apply: what the last examined record took from the moment it was due until it was acknowledged. Told wrong by a child that has only
 --        had parked events delivered again since
+-- parked_of_history: what a rebuild has set aside, which is not among the cursor's parked. Counted up to 10,000: it may be all of the history
+-- unfilled, examined: as the view filling has them; 0 where nothing is being filled
 create view ${schema}.progress as
 select a.no as attachment, a.child, s.no as stream, s.name as stream_name, p.partition, a.delay, a.attached_at, a.needs_rebuild,
        c.step, c.position, c.anchor, c.applied, c.gated, c.skipped, c.filtered, c.parked, c.discarded, c.lost,
@@ -110,11 +134,15 @@ select a.no as attachment, a.child, s.no as stream, s.name as stream_name, p.par
        end as due,
        greatest((select (select pg_catalog.clock_timestamp()) - l.committed_at - a.delay from ${schema}.log l
                   where l.stream = s.no and l.partition = p.partition and l.position >= c.position
-                  order by l.position limit 1), '0') as age,
+                  order by l.position limit 1), (select pg_catalog.clock_timestamp()) - f.began_at, '0') as age,
        case when c.position > c.anchor then
            greatest(c.advanced_at - a.delay - (select l.committed_at from ${schema}.log l
                                                 where l.stream = s.no and l.partition = p.partition and l.position = c.position - 1), '0')
-       end as apply
+       end as apply,
+       (select count(*) from (select from ${schema}.parked_event k
+                               where k.attachment = a.no and k.partition = p.partition and k.position >= 4611686018427387904
+                               order by k.position limit 10000) k) as parked_of_history,
+       coalesce(f.unfilled, 0) as unfilled, coalesce(f.examined, 0) as examined
   from ${schema}.attachment a
   join ${schema}.stream s on s.no = a.stream
  cross join lateral (select ${schema}.span(0, s.partitions)::integer as partition) p
@@ -124,25 +152,29 @@ select a.no as attachment, a.child, s.no as stream, s.name as stream_name, p.par
  cross join lateral (select coalesce((select l.position + 1 from ${schema}.log l
                                        where l.stream = s.no and l.partition = p.partition
                                        order by l.position desc limit 1), 0) as head) h
+  left join ${schema}.filling f on f.attachment = a.no and f.partition = p.partition
  where a.detached_at is null;
 
 -- The lag of each lane and of each child's partition: how many events it is behind, and how late the oldest of them is. A child with a
--- delay is behind by what is due. owner is the node that works on it; null: none.
+-- delay is behind by what is due; one that is rebuilt also by what is left of its history, which is unfilled.
+-- owner is the node that works on it; null: none.
 create view ${schema}.lag as
-select r.resource, r.behind, r.late, r.silence, r.parked, r.lost, n.name as owner, f.failed_at, f.cause as last_error
+select r.resource, r.behind, r.late, r.silence, r.parked, r.lost, n.name as owner, f.failed_at, f.cause as last_error,
+       r.unfilled, r.needs_rebuild
   from (select 'lane/' || b.lane as resource, b.waiting as behind, coalesce(b.age, '0') as late, b.silence,
-               null::bigint as parked, null::bigint as lost, null::integer as attachment, null::integer as partition
+               null::bigint as parked, null::bigint as lost, null::integer as attachment, null::integer as partition,
+               null::bigint as unfilled, null::boolean as needs_rebuild
           from ${schema}.backlog b
         union all
-        select 'child/' || p.child || '/' || p.partition, p.due - p.position, coalesce(p.age, '0'), null,
-               p.parked, p.lost, p.attachment, p.partition
+        select 'child/' || p.child || '/' || p.partition, p.due - p.position + p.unfilled, coalesce(p.age, '0'), null,
+               p.parked + p.parked_of_history, p.lost, p.attachment, p.partition, p.unfilled, p.needs_rebuild
           from ${schema}.progress p) r
   left join ${schema}.lease l on l.resource = r.resource
   left join ${schema}.node n on n.id = l.node
   left join ${schema}.failure f on f.attachment = r.attachment and f.partition = r.partition;
 
 -- What became of everything that was published since a child was attached. It always adds up: published is the sum of all that stands
--- behind it, at any moment, and balanced says so.
+-- behind it, at any moment, and balanced says so. It is the account of the log: what a rebuild takes from the history is on neither side.
 create view ${schema}.audit as
 select p.child, p.attached_at as since, sum(p.head - p.anchor)::bigint as published,
        sum(p.applied)::bigint as applied, sum(p.gated)::bigint as gated, sum(p.skipped)::bigint as skipped,
@@ -155,7 +187,7 @@ select p.child, p.attached_at as since, sum(p.head - p.anchor)::bigint as publis
 
 -- The very events that a child lacks, and why: 'unpublished' (still in the outbox), 'pending', or 'parked'. What is not due yet is not
 -- missing, and may be millions. Only what the child's own stream has brought it, or will: what is missing above is said of the child that
--- publishes there.
+-- publishes there. What a rebuild has yet to bring may be all of the history: one row without an entity, 'rebuilding', stands for it.
 create view ${schema}.divergence as
 select b.child, n.tenant, n.type, n.id, e.version, b.why, b.since
   from (select p.child, p.attachment, r.event_seq, r.committed_at as since, 'pending' as why
@@ -182,7 +214,11 @@ select b.child, n.tenant, n.type, n.id, e.version, b.why, b.since
  -- acknowledged ahead of a cursor that waits for another entity
  where coalesce((select g.version from ${schema}.gate g
                   where g.attachment = b.attachment and g.entity_no = e.entity_no
-                  order by g.version desc limit 1), 0) < e.version;
+                  order by g.version desc limit 1), 0) < e.version
+union all
+select a.child, null, null, null, null, 'rebuilding', f.began_at
+  from (select distinct k.attachment, k.began_at from ${schema}.filling k) f
+  join ${schema}.attachment a on a.no = f.attachment;
 
 -- Who holds what. The first three kinds may be anybody in the whole cluster.
 -- transaction: the oldest that writes. A relay on its way to sleep waits for it, and polls meanwhile

@@ -14,14 +14,16 @@ select null::text as child, null::text as stream, b.lane as no, b.waiting as due
        0 as head, 0 as step, 0 as position, 0 as applied, 0 as gated, 0 as skipped, 0 as filtered, 0 as parked, 0 as discarded, 0 as lost,
        false as needs_rebuild, null::bigint as failed_at, null::text as cause,
        null::bigint as drilled_at, null::text as difference,
-       (select (extract(epoch from max(u.before)) * 1000000)::bigint from ${schema}.pruned u) as history_from
+       (select (extract(epoch from max(u.before)) * 1000000)::bigint from ${schema}.pruned u) as history_from,
+       0 as parked_of_history, 0 as unfilled, 0 as examined
   from ${schema}.backlog b
 union all
 select p.child, p.stream_name, p.partition, p.due - p.position,
        (extract(epoch from p.age) * 1000000)::bigint, null, null, (extract(epoch from p.apply) * 1000000)::bigint,
        p.head, p.step, p.position, p.applied, p.gated, p.skipped, p.filtered, p.parked, p.discarded, p.lost,
        p.needs_rebuild, (extract(epoch from f.failed_at) * 1000000)::bigint, f.cause,
-       (extract(epoch from r.ended_at) * 1000000)::bigint, r.cause, null
+       (extract(epoch from r.ended_at) * 1000000)::bigint, r.cause, null,
+       p.parked_of_history, p.unfilled, p.examined
   from ${schema}.progress p
   left join ${schema}.failure f on f.attachment = p.attachment and f.partition = p.partition
   left join ${schema}.rebuild r on r.child = p.child and r.form = 'DRILL' and r.state = 'DONE' and r.ended_at > p.attached_at

@@ -8,7 +8,9 @@ import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Distances.Failed;
 import dev.fanout.spi.Distances.Lane;
+import dev.fanout.spi.Distances.OfHistory;
 import dev.fanout.spi.Distances.Place;
+import dev.fanout.spi.History;
 import dev.fanout.spi.Lease;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +19,9 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** {@code Distances}. */
-abstract class DistanceContract<T> extends AttachedScene<T> {
+abstract class DistanceContract<T> extends RebuiltScene<T> {
+
+    private static final OfHistory WHOLE = new OfHistory(0, 0, 0);
 
     @Test
     void where_nothing_was_appended_nothing_waits_and_nobody_looks() {
@@ -125,6 +129,34 @@ abstract class DistanceContract<T> extends AttachedScene<T> {
         store.distances().failed(List.of(new Failed(before, 0, "down")));
 
         assertThat(place("search", 0).failure()).isEmpty();
+    }
+
+    @Test
+    void what_a_rebuild_has_left_is_shared_by_the_partitions_that_are_not_through() throws Exception {
+        publishThree();
+        history.begin(IN_PLACE);
+        assertThat(ofHistory()).containsExactly(new OfHistory(1, 0, 0), new OfHistory(2, 0, 0));
+        assertThat(place("table", 0).ofHistory()).isEqualTo(WHOLE);
+
+        fill(takeFree("child/search/1"), 1, new History.Place(1, 9, ALL, 0, 0, true));
+        assertThat(ofHistory()).containsExactly(new OfHistory(3, 0, 0), WHOLE);
+
+        Lease lease = takeFree("child/search/0");
+        fill(lease, 0, new History.Place(1, 1, 1, 1, 1, false));
+        assertThat(ofHistory()).containsExactly(new OfHistory(2, 1, 0), WHOLE);
+        fill(lease, 0, new History.Place(2, 1, 5, 5, 5, false));
+        assertThat(ofHistory()).containsExactly(new OfHistory(1, 5, 0), WHOLE);
+
+        history.cancel("search");
+        assertThat(ofHistory()).containsExactly(WHOLE, WHOLE);
+    }
+
+    private void fill(Lease lease, int partition, History.Place to) {
+        history.move(lease, running(), partition, left(running(), partition), to);
+    }
+
+    private List<OfHistory> ofHistory() {
+        return List.of(place("search", 0).ofHistory(), place("search", 1).ofHistory());
     }
 
     private Lane lane() {

@@ -216,6 +216,25 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
     }
 
     @Test
+    void what_was_set_aside_out_of_the_history_is_counted_apart_until_the_log_brings_it() throws Exception {
+        publishThree();
+        Attachment child = stored("search").attachment();
+        Lease lease = take("child/search/0");
+        List<Aside> ofLog = read(assets(0)).stream().map(Aside::of).toList();
+        store.cursors()
+                .advance(parking(lease, child, 0, List.of(new Aside(entityNo(), 1, Aside.OF_HISTORY + 1, true))));
+        assertThat(parkedOfHistory()).isOne();
+        store.cursors().advance(parking(lease, child, 3, ofLog));
+        assertThat(parkedOfHistory()).isZero();
+    }
+
+    private long parkedOfHistory() {
+        return store.distances().read().places().stream()
+                .mapToLong(place -> place.ofHistory().parked())
+                .sum();
+    }
+
+    @Test
     void it_is_known_after_a_rebuild_that_was_called_off_and_another_one_too() throws Exception {
         deliverAhead();
         long entity = entityNo();

@@ -6,6 +6,7 @@ import dev.fanout.Rebuild.Form;
 import dev.fanout.Status;
 import dev.fanout.spi.Attachments.State;
 import dev.fanout.spi.Attachments.Stored;
+import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Distances;
 import dev.fanout.spi.History;
@@ -14,6 +15,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Stream;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.memory.LogTable.Row;
+import dev.fanout.testkit.memory.RebuildTable.Run;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -95,6 +97,8 @@ final class MemoryDistances implements Distances {
         Instant published = now.minus(attachment.delay());
         Collection<Row> pending = database.log.from(at, cursor.position());
         long head = Math.max(database.log.head(at), cursor.position());
+        Optional<Run> filling = database.rebuilds.filling(attachment, partition);
+        Duration rebuilding = filling.map(run -> since(run.began(), now)).orElse(Duration.ZERO);
         return new Place(
                 attachment.child(),
                 stream,
@@ -106,7 +110,8 @@ final class MemoryDistances implements Distances {
                 pending.stream()
                         .findFirst()
                         .map(row -> since(row.committedAt(), published))
-                        .orElse(Duration.ZERO),
+                        .filter(age -> age.compareTo(rebuilding) > 0)
+                        .orElse(rebuilding),
                 database.log
                         .at(at.stream(), partition, cursor.position() - 1)
                         // a copy begins behind what another has taken
@@ -116,7 +121,32 @@ final class MemoryDistances implements Distances {
                                 .map(advanced -> since(row.committedAt().plus(attachment.delay()), advanced)))
                         .orElse(Duration.ZERO),
                 database.progress.failure(place),
-                drill(attachment));
+                drill(attachment),
+                ofHistory(attachment, at, filling));
+    }
+
+    private OfHistory ofHistory(Attachment attachment, StreamPartition at, Optional<Run> filling) {
+        long parked = database.parked.count(attachment, at.partition(), Aside.OF_HISTORY, Long.MAX_VALUE);
+        return new OfHistory(
+                filling.map(run -> unfilled(run, at)).orElse(0L),
+                filling.map(run -> filled(run, at.partition()).examined()).orElse(0L),
+                Math.min(parked, OfHistory.MOST_PARKED));
+    }
+
+    private long unfilled(Run run, StreamPartition at) {
+        int partitions = database.layout.stream(at.stream()).orElseThrow().partitions();
+        long examined = IntStream.range(0, partitions)
+                .mapToLong(partition -> filled(run, partition).examined())
+                .sum();
+        List<Integer> sharing = IntStream.range(0, partitions)
+                .filter(partition -> !filled(run, partition).through())
+                .boxed()
+                .toList();
+        return Math.max(1, (run.total() - examined + sharing.indexOf(at.partition())) / sharing.size());
+    }
+
+    private History.Place filled(Run run, int partition) {
+        return database.rebuilds.place(run.rebuild().no(), partition);
     }
 
     private Optional<Status.Drill> drill(Attachment attachment) {

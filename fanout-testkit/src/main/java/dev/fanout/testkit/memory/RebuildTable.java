@@ -119,6 +119,15 @@ final class RebuildTable {
                 .isPresent();
     }
 
+    /** The rebuild that has yet to fill a partition. */
+    Optional<Run> filling(Attachment attachment, int partition) {
+        return runs.values().stream()
+                .filter(run -> run.rebuild().attachment() == attachment.no())
+                .filter(run -> run.rebuild().state() == State.EMPTYING || run.rebuild().state() == State.FILLING)
+                .filter(run -> !place(run.rebuild().no(), partition).through())
+                .findFirst();
+    }
+
     List<Rebuilding> running() {
         return runs.values().stream()
                 .map(Run::rebuild)

@@ -43,6 +43,7 @@ final class Lags {
             return "\n    " + place.child() + "/" + place.partition() + " of " + place.stream() + " " + place.cursor()
                     + " of " + place.head() + ", " + place.due() + " due for " + Words.roughly(place.age())
                     + ", the last took " + Words.roughly(place.apply())
+                    + ", " + place.ofHistory()
                     + (place.needsRebuild() ? ", needs a rebuild" : "")
                     + place.failure().map(failure -> ", " + failure.cause()).orElse("")
                     + place.drill()

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
+import dev.fanout.Rebuilds.Option;
 import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.spi.Cursors.Aside;
+import dev.fanout.spi.Distances.OfHistory;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -71,6 +74,14 @@ class LongHistoryTest {
             insert into fanout.frontier (lane, mark, missing_from, missing_to) values (0, 18000, '{17990}', '{17995}');
             """;
 
+    /** A rebuild has set aside more than a quarter of the history, in one partition. */
+    private static final String PARK = """
+            insert into fanout.parked_event (attachment, partition, entity_no, version, position, committed_at)
+            select r.attachment, 0, t.no, v, %d + v, now()
+              from fanout.rebuild r cross join fanout.entity t cross join generate_series(1, 26) v;
+            analyze fanout.parked_event;
+            """;
+
     private final TestDatabase database;
 
     LongHistoryTest(TestDatabase database) {
@@ -100,6 +111,16 @@ class LongHistoryTest {
             }
             report("Fanout.status()", median(fanout::status));
             assertThat(fanout.status().waiting()).isEqualTo(200);
+
+            fanout.rebuilds().start("graph", Option.SIDE_EFFECTS);
+            database.execute(PARK.formatted(Aside.OF_HISTORY));
+            for (String question : List.of("select * from fanout.lag", "select * from fanout.audit")) {
+                assertProbesOnly(question);
+                report(question + " -- in a rebuild", median(() -> ask(statement, question)));
+            }
+            report("Fanout.status() in a rebuild", median(fanout::status));
+            assertThat(database.number("select sum(unfilled) from fanout.lag")).isEqualTo(EVENTS);
+            assertThat(database.number("select sum(parked) from fanout.lag")).isEqualTo(OfHistory.MOST_PARKED);
         }
     }
 
