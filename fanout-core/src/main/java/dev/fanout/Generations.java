@@ -3,13 +3,17 @@ package dev.fanout;
 
 /**
  * Says how a projection's store is kept in several copies, so that a new one can be filled while the old one serves. To be
- * implemented by the {@link Projection} that the child is declared with, which is itself generation 0; its successors have the
- * numbers 1, 2, 3 and so on, each used once.
+ * implemented by the {@link Projection} or {@link TransactionalProjection} that the child is declared with, which is itself
+ * generation 0; its successors have the numbers 1, 2, 3 and so on, each used once.
  *
  * <p>Which generation serves is stored with the child: a process that starts later delivers to the right one.
  * {@link Children#list()} tells it to processes that only read.
+ *
+ * <p>For a transactional projection, none of these methods is called within a delivery's transaction: they use connections of their own.
+ *
+ * @param <P> what fills a copy: {@code Projection}, or {@code TransactionalProjection<T>} for a child that is declared with one
  */
-public interface Generations {
+public interface Generations<P> {
 
     /**
      * Opens a copy: a fresh one the first time, what was filled so far after a restart or on another node. Called as often as one is
@@ -17,10 +21,10 @@ public interface Generations {
      *
      * @param generation its number, from 1
      * @return the projection that fills it; once it serves, it is rebuilt in place only if this one overrides {@link
-     *     Projection#reset()}
+     *     Projection#reset()} or {@link TransactionalProjection#reset}
      * @throws Exception if it can't be opened; it is tried again
      */
-    Projection open(int generation) throws Exception;
+    P open(int generation) throws Exception;
 
     /**
      * Tells that a generation serves from now on: the moment to let readers use it (an alias, a reference). Called on each node that

@@ -4,8 +4,12 @@ package dev.fanout;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A projection's store whose copies can be compared, so that a rebuild can be practised ({@link Rebuilds.Option#DRILL}). */
-public interface Inspectable extends Generations {
+/**
+ * A projection's store whose copies can be compared, so that a rebuild can be practised ({@link Rebuilds.Option#DRILL}).
+ *
+ * @param <P> what fills a copy, as for {@link Generations}
+ */
+public interface Inspectable<P> extends Generations<P> {
 
     /**
      * Reads what a copy holds of an entity.

@@ -56,7 +56,7 @@ final class Abilities {
         names.removeAll(unable);
         names.removeAll(givenUp);
         roster.all().stream()
-                .filter(child -> child.projection() instanceof Generations && names.contains(child.name()))
+                .filter(child -> Copy.projectionOf(child) instanceof Generations && names.contains(child.name()))
                 .forEach(child -> names.add(toFill(child.name(), 1)));
         for (String queue : queues()) {
             functions.forEach(function -> names.add(ability(queue, function)));

@@ -7,6 +7,7 @@ import dev.fanout.Event;
 import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.TransactionalProjection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -14,20 +15,29 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A copy of a derived store that is not the first one: opened when it is needed, by whichever call comes first. */
-final class Copy implements Projection {
+/**
+ * A copy of a derived store that is not the first one.
+ *
+ * @param <P> what fills it
+ */
+abstract sealed class Copy<P> {
 
     private static final Logger LOG = LoggerFactory.getLogger(Copy.class);
     private static final Outcome.Retry LATER = new Outcome.Retry(Duration.ofSeconds(1));
 
-    private final Generations store;
-    private final int generation;
-    private @Nullable Projection opened;
+    private final Generations<?> store;
+    final int generation;
+    private @Nullable P opened;
     private boolean serves;
 
-    private Copy(Generations store, int generation) {
+    private Copy(Generations<?> store, int generation) {
         this.store = store;
         this.generation = generation;
+    }
+
+    /** A child's projection, of whichever kind; null for a stream or a queue. */
+    static @Nullable Object projectionOf(ChildSpec<?> child) {
+        return child.kind() == Kind.TRANSACTIONAL ? child.transactional() : child.projection();
     }
 
     /**
@@ -37,14 +47,27 @@ final class Copy implements Projection {
      * @param generation which one
      */
     static <T> ChildSpec<T> of(ChildSpec<T> child, int generation) {
-        if (generation == 0 || !(child.projection() instanceof Generations store)) {
+        if (generation == 0 || !(projectionOf(child) instanceof Generations<?> store)) {
             return child;
         }
-        Copy copy = new Copy(store, generation);
         ChildSpec<T> same = ChildSpec.<T>named(child.name()).of(String.valueOf(child.stream()));
-        same = child.kind() == Kind.PLAIN ? same.projection(copy) : same.selfGated(copy);
+        same = switch (Objects.requireNonNull(child.kind())) {
+            case TRANSACTIONAL -> same.transactional(new Tables<>(store, generation));
+            case SELF_GATED -> same.selfGated(new Foreign(store, generation));
+            default -> same.projection(new Foreign(store, generation));
+        };
         same = same.concurrency(child.concurrency());
         return child.isLatestOnly() ? same.latestOnly() : same;
+    }
+
+    /**
+     * Opens the copy that a transactional child fills, if it is not the first. MUST come before any transaction that writes to it: opening
+     * takes a connection, and deliveries that wait for it might hold all that the pool has.
+     */
+    static void openTables(ChildSpec<?> child) throws Exception {
+        if (child.transactional() instanceof Tables<?> tables) {
+            tables.opened();
+        }
     }
 
     /** Lets readers use it, once on this node. */
@@ -56,14 +79,34 @@ final class Copy implements Projection {
         }
     }
 
-    private synchronized Projection opened() throws Exception {
-        Projection known = opened;
+    synchronized P opened() throws Exception {
+        P known = opened;
         if (known == null) {
-            known = Objects.requireNonNull(store.open(generation), "open(..) returned null");
+            known = cast(Objects.requireNonNull(store.open(generation), "open(..) returned null"));
             opened = known;
         }
         return known;
     }
+
+    /** One of another kind than the child's counts as not opened. */
+    abstract P cast(Object projection);
+
+    /** An event that the projection does not know, an old one perhaps, must not stop the child as long as this copy does not serve. */
+    synchronized Outcome said(Outcome outcome) {
+        return outcome instanceof Outcome.Unknown unknown && !serves ? Outcome.park(unknown.why()) : outcome;
+    }
+
+    /** Outside the database: opened when it is needed, by whichever call comes first. */
+    private static final class Foreign extends Copy<Projection> implements Projection {
+
+        Foreign(Generations<?> store, int generation) {
+            super(store, generation);
+        }
+
+        @Override
+        Projection cast(Object projection) {
+            return (Projection) projection;
+        }
 
     @Override
     public Outcome apply(Event event) throws Exception {
@@ -86,13 +129,39 @@ final class Copy implements Projection {
         }
     }
 
-    /** An event that the projection does not know, an old one perhaps, must not stop the child as long as this copy does not serve. */
-    private synchronized Outcome said(Outcome outcome) {
-        return outcome instanceof Outcome.Unknown unknown && !serves ? Outcome.park(unknown.why()) : outcome;
+
+        @Override
+        public void reset() throws Exception {
+            opened().reset();
+        }
     }
 
-    @Override
-    public void reset() throws Exception {
-        opened().reset();
+    /** Within the database. */
+    private static final class Tables<T> extends Copy<TransactionalProjection<T>> implements TransactionalProjection<T> {
+
+        Tables(Generations<?> store, int generation) {
+            super(store, generation);
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // a store has one type of transaction
+        TransactionalProjection<T> cast(Object projection) {
+            return (TransactionalProjection<T>) projection;
+        }
+
+        @Override
+        public Outcome apply(Event event, T tx) throws Exception {
+            return said(opened().apply(event, tx));
+        }
+
+        @Override
+        public List<Outcome> apply(List<Event> slab, T tx) throws Exception {
+            return opened().apply(slab, tx).stream().map(this::said).toList();
+        }
+
+        @Override
+        public void reset(T tx) throws Exception {
+            opened().reset(tx);
+        }
     }
 }

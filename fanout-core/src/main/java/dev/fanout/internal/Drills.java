@@ -28,7 +28,7 @@ record Drills<T>(Store<T> store, Roster<T> roster) {
 
     void run() {
         for (ChildSpec<T> child : roster.all()) {
-            if (child.projection() instanceof Inspectable copies) {
+            if (Copy.projectionOf(child) instanceof Inspectable<?> copies) {
                 Duration every = every(child.name(), copies);
                 if (every.compareTo(LONGEST) <= 0 && isDue(child.name(), every)) {
                     begin(child);
@@ -38,7 +38,7 @@ record Drills<T>(Store<T> store, Roster<T> roster) {
     }
 
     /** The rest of a sweep must not depend on what somebody else's code says here. */
-    private static Duration every(String child, Inspectable copies) {
+    private static Duration every(String child, Inspectable<?> copies) {
         try {
             Duration every = copies.drillEvery();
             return every.isZero() || every.isNegative() ? NEVER : every;

@@ -53,6 +53,7 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
                 cursor,
                 () -> layout.get().filling(attachment),
                 rebuild -> {
+                    Copy.openTables(drive.spec());
                     Way way = wayTo(child.spec(), layout.get());
                     Drive<T> filling =
                             new Drive<>(drive.spec(), way.passing(), drive.health(), null, null, drive.incarnation());
@@ -62,7 +63,7 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
                     if (attachment.isCopy()) {
                         return following(lease, child, drive, surroundings, layout.get());
                     }
-                    if (drive.spec().projection() instanceof Copy copy) {
+                    if (Copy.projectionOf(drive.spec()) instanceof Copy<?> copy) {
                         copy.activate();
                     }
                     return known;
@@ -150,9 +151,11 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
 
         @Override
         public void reset() throws Exception {
-            TransactionalProjection<T> table = child.transactional();
-            Projection foreign = Copy.of(child, rebuild.generation()).projection();
+            ChildSpec<T> serving = Copy.of(child, rebuild.generation());
+            TransactionalProjection<T> table = serving.transactional();
+            Projection foreign = serving.projection();
             if (table != null) {
+                Copy.openTables(serving);
                 store.appends().inTransaction(tx -> {
                     table.reset(tx);
                     return true;
@@ -180,14 +183,14 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
 
         @Override
         public void drop(int dropped) throws Exception {
-            if (child.projection() instanceof Generations copies) {
+            if (Copy.projectionOf(child) instanceof Generations<?> copies) {
                 copies.drop(dropped);
             }
         }
 
         @Override
         public Comparison compare() throws Exception {
-            Inspectable copies = (Inspectable) Objects.requireNonNull(child.projection());
+            Inspectable<?> copies = (Inspectable<?>) Objects.requireNonNull(Copy.projectionOf(child));
             copies.open(rebuild.generation()); // where it got no event, nobody has
             Attachment serving = layout.attachment(child.name()).orElseThrow();
             Attachment copy = layout.attachment(Attachment.copyOf(child.name(), rebuild.generation()))

@@ -124,27 +124,24 @@ public final class StoredRebuilds<T> implements Rebuilds<T> {
                     "what its instances have worked off is not to be worked off again: register an instance that starts at the"
                             + " beginning");
         }
-        if (form != Form.IN_PLACE && child.transactional() != null) {
-            throw refused(child, "a transactional projection has one copy of its tables: rebuild it in place");
-        }
-        if (form == Form.BESIDE && !(child.projection() instanceof Generations)) {
+        if (form == Form.BESIDE && !(Copy.projectionOf(child) instanceof Generations)) {
             throw refused(
                     child,
                     "its projection keeps one copy of its store: let it implement Generations, or rebuild it in place");
         }
-        if (form == Form.DRILL && !(child.projection() instanceof Inspectable)) {
+        if (form == Form.DRILL && !(Copy.projectionOf(child) instanceof Inspectable)) {
             throw refused(child, "nobody can tell what its copies hold: let its projection implement Inspectable");
         }
     }
 
     /** What the child fills now: after a rebuild beside, that is no longer the projection that it is declared with. */
     private static Object serving(ChildSpec<?> child, Layout layout) {
-        Projection foreign = child.projection();
+        Object declared = Objects.requireNonNull(Copy.projectionOf(child));
         int generation = layout.attachment(child.name())
                 .map(Layout.Attachment::generation)
                 .orElse(0);
-        if (generation == 0 || !(foreign instanceof Generations copies)) {
-            return foreign == null ? Objects.requireNonNull(child.transactional()) : foreign;
+        if (generation == 0 || !(declared instanceof Generations<?> copies)) {
+            return declared;
         }
         try {
             return copies.open(generation);

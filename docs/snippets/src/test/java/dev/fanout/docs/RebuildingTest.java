@@ -56,7 +56,7 @@ class RebuildingTest {
     private static final AtomicInteger MAILS = new AtomicInteger();
 
     // snippet: generations
-    static final class Names implements Projection, Inspectable {
+    static final class Names implements Projection, Inspectable<Projection> {
 
         private final Map<Integer, Map<String, String>> copies =
                 new ConcurrentHashMap<>(); // in life: index-0, index-1 ..

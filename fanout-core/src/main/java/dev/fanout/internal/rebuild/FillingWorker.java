@@ -7,7 +7,6 @@ import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.Layout.Rebuilding;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,11 +25,25 @@ public final class FillingWorker implements Worker {
 
     private Worker cursor;
     private final Supplier<Optional<Rebuilding>> rebuild;
-    private final Function<Rebuilding, Filler<?>> fillers;
+    private final Fillers fillers;
     private final Serving serving;
     private @Nullable Filler<?> filler;
     private boolean through;
     private boolean live;
+
+    /** Makes what fills the partition. */
+    @FunctionalInterface
+    public interface Fillers {
+
+        /**
+         * Makes a filler.
+         *
+         * @param rebuild for which rebuild
+         * @return the filler
+         * @throws Exception if the copy can't be opened; the partition waits, and it is tried again
+         */
+        Filler<?> of(Rebuilding rebuild) throws Exception;
+    }
 
     /** What has to be done before anything is delivered from the log. */
     @FunctionalInterface
@@ -58,7 +71,7 @@ public final class FillingWorker implements Worker {
     public FillingWorker(
             Worker cursor,
             Supplier<Optional<Rebuilding>> rebuild,
-            Function<Rebuilding, Filler<?>> fillers,
+            Fillers fillers,
             Serving serving) {
         this.cursor = cursor;
         this.rebuild = rebuild;
@@ -93,7 +106,7 @@ public final class FillingWorker implements Worker {
     private Next fill(Rebuilding now) throws Exception {
         Filler<?> known = filler;
         if (known == null) {
-            known = fillers.apply(now);
+            known = fillers.of(now);
             filler = known;
         }
         Next next = known.step();

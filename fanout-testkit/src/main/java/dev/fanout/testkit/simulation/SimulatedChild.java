@@ -18,7 +18,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A child's projection on one node: it tells the model of each call, and answers as the faults have it. */
-final class SimulatedChild implements Projection, TransactionalProjection<MemoryTransaction>, Inspectable {
+final class SimulatedChild implements Projection, TransactionalProjection<MemoryTransaction>, Inspectable<SimulatedChild> {
 
     private final World world;
     private final VirtualProcess process;
@@ -35,7 +35,7 @@ final class SimulatedChild implements Projection, TransactionalProjection<Memory
     }
 
     @Override
-    public Projection open(int number) {
+    public SimulatedChild open(int number) {
         return new SimulatedChild(world, process, witness, child, number);
     }
 

@@ -135,7 +135,7 @@ class BesideTest extends ShelfScene {
     }
 
     /** Opens its copies as functions, which have no {@code reset()}. */
-    private record Lambdas(Shelf shelf) implements Projection, Generations {
+    private record Lambdas(Shelf shelf) implements Projection, Generations<Projection> {
 
         @Override
         public Outcome apply(Event event) {
@@ -155,7 +155,7 @@ class BesideTest extends ShelfScene {
     }
 
     /** Opens a copy after some refusals of either kind. */
-    private record Reluctant(Shelf shelf, AtomicInteger refusals) implements Projection, Generations {
+    private record Reluctant(Shelf shelf, AtomicInteger refusals) implements Projection, Generations<Projection> {
 
         @Override
         public Outcome apply(Event event) {

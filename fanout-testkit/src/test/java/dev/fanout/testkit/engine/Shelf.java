@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /** A derived store that keeps of each entity all versions it was told, in order. Safe for use by many threads. */
-final class Shelf implements Projection, Inspectable {
+final class Shelf implements Projection, Inspectable<Projection> {
 
     private final Map<Integer, Shelf> copies;
     private final int generation;

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** The index in numbered copies, each a directory: one is searched, and beside it the next may be filled. */
-final class IndexCopies implements Projection, Generations, AutoCloseable {
+final class IndexCopies implements Projection, Generations<Projection>, AutoCloseable {
 
     private final Path directory;
     private final Map<Integer, SearchIndex> copies = new ConcurrentHashMap<>();

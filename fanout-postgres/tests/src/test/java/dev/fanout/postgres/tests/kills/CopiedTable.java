@@ -16,7 +16,7 @@ import javax.sql.DataSource;
  * A derived store of which there may be several copies, with a mail for each new event. It is written by transactions of its own, as one
  * outside of the database would be, and outlives its process.
  */
-final class CopiedTable implements Projection, Generations {
+final class CopiedTable implements Projection, Generations<Projection> {
 
     private final DataSource pool;
 

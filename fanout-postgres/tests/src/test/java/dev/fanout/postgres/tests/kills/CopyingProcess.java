@@ -44,7 +44,7 @@ final class CopyingProcess {
     }
 
     /** Tells where it is. */
-    private record Watched(CopiedTable table, Consumer<Point> passing) implements Projection, Generations {
+    private record Watched(CopiedTable table, Consumer<Point> passing) implements Projection, Generations<Projection> {
 
         @Override
         public Outcome apply(Event event) throws Exception {
