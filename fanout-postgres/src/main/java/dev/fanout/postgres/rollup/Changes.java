@@ -17,13 +17,20 @@ import org.jspecify.annotations.Nullable;
  * What a slab changes: the newest share of each entity, and the differences that follow for groups. A group that a thousand events
  * touch is one difference. Both are sorted, so that all writers go through them in one order.
  *
+ * <p>This is all that a {@link Rollup} decides, apart from its tables: for whoever keeps the rows elsewhere, as the testkit's simulator does.
+ *
  * @param shares the new shares, of entities that have one
  * @param differences what they add to groups, without those that they leave as they were
  */
-record Changes(SortedMap<EntityRef, Share> shares, SortedMap<Group, Difference> differences) {
+public record Changes(SortedMap<EntityRef, Share> shares, SortedMap<Group, Difference> differences) {
 
-    /** A group of one tenant's. */
-    record Group(String tenant, String name) implements Comparable<Group> {
+    /**
+     * A group of one tenant's.
+     *
+     * @param tenant whose
+     * @param name its name
+     */
+    public record Group(String tenant, String name) implements Comparable<Group> {
 
         private static final Comparator<Group> ORDER =
                 Comparator.comparing(Group::tenant).thenComparing(Group::name);
@@ -34,8 +41,13 @@ record Changes(SortedMap<EntityRef, Share> shares, SortedMap<Group, Difference> 
         }
     }
 
-    /** How many entities came into a group, and what they brought; below zero where more was taken away. */
-    record Difference(long entities, BigDecimal amount) {
+    /**
+     * What a group gains; below zero where more was taken away.
+     *
+     * @param entities how many came into it
+     * @param amount what they brought
+     */
+    public record Difference(long entities, BigDecimal amount) {
 
         private Difference plus(Difference more) {
             return new Difference(entities + more.entities, amount.add(more.amount));
@@ -46,8 +58,14 @@ record Changes(SortedMap<EntityRef, Share> shares, SortedMap<Group, Difference> 
         }
     }
 
-    /** The newest share that a slab has for each of its entities, in whatever order the events stand there. */
-    static SortedMap<EntityRef, Share> newest(Collection<Event> slab, Function<Event, Contribution> contribution) {
+    /**
+     * Folds a slab.
+     *
+     * @param slab the events, in any order
+     * @param contribution says what an event's entity adds as of that event
+     * @return the newest share that the slab has for each of its entities
+     */
+    public static SortedMap<EntityRef, Share> newest(Collection<Event> slab, Function<Event, Contribution> contribution) {
         SortedMap<EntityRef, Share> newest = new TreeMap<>();
         for (Event event : slab) {
             Contribution said = event.deleted() ? Contribution.nothing() : contribution.apply(event);
@@ -64,8 +82,9 @@ record Changes(SortedMap<EntityRef, Share> shares, SortedMap<Group, Difference> 
      *
      * @param newest the newest shares of a slab
      * @param held the shares of the same entities as they are stored, of those that have one
+     * @return what is to be written, in one transaction
      */
-    static Changes between(SortedMap<EntityRef, Share> newest, Map<EntityRef, Share> held) {
+    public static Changes between(SortedMap<EntityRef, Share> newest, Map<EntityRef, Share> held) {
         SortedMap<EntityRef, Share> shares = new TreeMap<>();
         SortedMap<Group, Difference> differences = new TreeMap<>();
         newest.forEach((entity, share) -> {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param version the version that said so; one that is not above it says nothing new
  * @param member the group and the amount; null for nothing
  */
-record Share(long version, Contribution.@Nullable Member member) {
+public record Share(long version, Contribution.@Nullable Member member) {
 
     /** Of an entity that the rollup has not met. */
     static final Share NONE = new Share(0, null);

@@ -114,6 +114,16 @@ final class SimulatedChild implements Projection, TransactionalProjection<Memory
         return true;
     }
 
+    /** A rollup folds a whole slab. */
+    @Override
+    public List<Outcome> apply(List<Event> slab, MemoryTransaction tx) throws Exception {
+        List<Outcome> outcomes = TransactionalProjection.super.apply(slab, tx);
+        if (child.equals(Child.TOTALS) && outcomes.stream().allMatch(Outcome::acknowledged)) {
+            Totals.apply(tx, slab);
+        }
+        return outcomes;
+    }
+
     private @Nullable Driver driverOf(Event event) {
         return witness.driver(child.name(), generation, world.model().published.partition(child, event));
     }
@@ -209,9 +219,6 @@ final class SimulatedChild implements Projection, TransactionalProjection<Memory
             String row = Effects.row(child, effect);
             try {
                 within.put(row, Effects.with(within.get(row).orElse(""), effect));
-                if (child.equals(Child.TOTALS)) {
-                    Totals.apply(within, event);
-                }
             } catch (FanoutException lost) {
                 fail();
                 throw lost;

@@ -3,16 +3,23 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.postgres.rollup.Changes;
+import dev.fanout.postgres.rollup.Contribution;
+import dev.fanout.postgres.rollup.Contribution.Member;
+import dev.fanout.postgres.rollup.Share;
 import dev.fanout.testkit.memory.MemoryTransaction;
+import java.math.BigDecimal;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /**
- * Totals of groups that entities move between, kept in rows of the database as {@code docs/aggregates.md} says: each entity's
- * contribution with the version that made it, and of each group the sum, to which only differences are added.
+ * Totals of groups that entities move between. What changes is decided by the rollup's own {@link Changes}; only its tables are replaced, by
+ * rows of the database in memory.
  */
 final class Totals {
 
@@ -20,51 +27,48 @@ final class Totals {
 
     private Totals() {}
 
-    /** What an entity adds, and since which of its versions; in no group, it adds nothing. */
-    private record Share(long version, String group, long amount) {
-
-        private static final String NONE = "-";
-
-        static Share read(Optional<String> row) {
-            String[] parts = row.filter(text -> !text.isEmpty()).orElse("0 - 0").split(" ", -1);
-            return new Share(Long.parseLong(parts[0]), parts[1], Long.parseLong(parts[2]));
-        }
-
-        /** A function of nothing but the event; empty if it is about something else. */
-        static Optional<Share> of(Event event) {
-            long payload = Long.parseLong(event.payload().json());
-            return switch ((int) (payload % 7)) {
-                case 0 -> Optional.empty();
-                case 1 -> Optional.of(new Share(event.version(), NONE, 0));
-                default ->
-                    Optional.of(new Share(event.version(), GROUPS.get((int) (payload % GROUPS.size())), payload));
-            };
-        }
-
-        @Override
-        public String toString() {
-            return version + " " + group + " " + amount;
-        }
+    private static Contribution contribution(Event event) {
+        long payload = Long.parseLong(event.payload().json());
+        return switch ((int) (payload % 7)) {
+            case 0 -> Contribution.unchanged();
+            case 1 -> Contribution.nothing();
+            default -> Contribution.to(GROUPS.get((int) (payload % GROUPS.size())), payload);
+        };
     }
 
-    static void apply(MemoryTransaction tx, Event event) {
-        Share held = Share.read(tx.get(share(event.entity())));
-        Share.of(event).filter(share -> share.version() > held.version()).ifPresent(share -> {
-            tx.put(share(event.entity()), share.toString());
-            add(tx, event.entity().tenant(), held.group(), -held.amount());
-            add(tx, event.entity().tenant(), share.group(), share.amount());
+    static void apply(MemoryTransaction tx, List<Event> slab) {
+        SortedMap<EntityRef, Share> newest = Changes.newest(slab, Totals::contribution);
+        Map<EntityRef, Share> held = new HashMap<>();
+        newest.keySet().forEach(entity -> read(tx.get(share(entity))).ifPresent(share -> held.put(entity, share)));
+        Changes changes = Changes.between(newest, held);
+        changes.shares().forEach((entity, share) -> tx.put(share(entity), written(share)));
+        changes.differences().forEach((group, more) -> {
+            add(tx, count(group.tenant(), group.name()), more.entities());
+            add(tx, total(group.tenant(), group.name()), more.amount().longValueExact());
         });
     }
 
-    private static void add(MemoryTransaction tx, String tenant, String group, long difference) {
-        String row = total(tenant, group);
+    private static String written(Share share) {
+        Member member = share.member();
+        return share.version() + (member == null ? "" : " " + member.group() + " " + member.amount());
+    }
+
+    private static Optional<Share> read(Optional<String> row) {
+        return row.filter(text -> !text.isEmpty())
+                .map(text -> text.split(" ", -1))
+                .map(parts -> new Share(
+                        Long.parseLong(parts[0]),
+                        parts.length == 1 ? null : new Member(parts[1], new BigDecimal(parts[2]))));
+    }
+
+    private static void add(MemoryTransaction tx, String row, long difference) {
         tx.put(row, Long.toString(number(tx.get(row)) + difference));
     }
 
     static void empty(MemoryTransaction tx, Collection<EntityRef> entities) {
         for (EntityRef entity : entities) {
             tx.put(share(entity), "");
-            GROUPS.forEach(group -> tx.put(total(entity.tenant(), group), ""));
+            rows(entity.tenant()).forEach(row -> tx.put(row, ""));
         }
     }
 
@@ -74,12 +78,16 @@ final class Totals {
         Map<String, Long> anew = new HashMap<>();
         effects.entities(Child.TOTALS).forEach(entity -> {
             List<Long> versions = effects.versions(Child.TOTALS, entity);
-            GROUPS.forEach(group -> anew.putIfAbsent(total(entity.tenant(), group), 0L));
-            world.database().history(entity).stream()
+            rows(entity.tenant()).forEach(row -> anew.putIfAbsent(row, 0L));
+            Contribution last = world.database().history(entity).stream()
                     .filter(event -> versions.contains(event.version()))
-                    .flatMap(event -> Share.of(event).stream())
-                    .reduce((older, newer) -> newer)
-                    .ifPresent(last -> anew.merge(total(entity.tenant(), last.group()), last.amount(), Long::sum));
+                    .map(event -> event.deleted() ? Contribution.nothing() : contribution(event))
+                    .filter(said -> !(said instanceof Contribution.Unchanged))
+                    .reduce(Contribution.nothing(), (older, newer) -> newer);
+            if (last instanceof Member member) {
+                anew.merge(count(entity.tenant(), member.group()), 1L, Long::sum);
+                anew.merge(total(entity.tenant(), member.group()), member.amount().longValueExact(), Long::sum);
+            }
         });
         anew.forEach((row, sum) -> {
             long kept = number(world.database().row(row));
@@ -95,6 +103,14 @@ final class Totals {
 
     private static String share(EntityRef entity) {
         return "share of " + entity;
+    }
+
+    private static Stream<String> rows(String tenant) {
+        return GROUPS.stream().flatMap(group -> Stream.of(count(tenant, group), total(tenant, group)));
+    }
+
+    private static String count(String tenant, String group) {
+        return "count of " + tenant + "/" + group;
     }
 
     private static String total(String tenant, String group) {

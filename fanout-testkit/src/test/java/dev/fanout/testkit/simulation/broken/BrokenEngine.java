@@ -196,6 +196,12 @@ enum BrokenEngine {
             "putBehind(line, now);",
             ""),
 
+    OLDEST_CONTRIBUTION(
+            0,
+            "a rollup keeps the oldest contribution that a slab has of an entity",
+            "dev.fanout.postgres.rollup.Changes",
+            "? other : one",
+            "? one : other"),
     APPLIED_TOO_EARLY(
             2,
             "who waits is told that an event is applied when the one before it is",

@@ -49,7 +49,7 @@ final class Recompiled extends ClassLoader {
         Path here = Path.of("").toAbsolutePath();
         return Stream.iterate(here, Path::getParent)
                 .takeWhile(folder -> folder != null)
-                .flatMap(folder -> Stream.of("fanout-core", "fanout-testkit")
+                .flatMap(folder -> Stream.of("fanout-core", "fanout-postgres", "fanout-testkit")
                         .map(module ->
                                 folder.resolve(module).resolve("src/main/java").resolve(file)))
                 .filter(Files::exists)
