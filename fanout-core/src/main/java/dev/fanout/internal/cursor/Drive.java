@@ -34,7 +34,8 @@ public record Drive<T>(
         return spec.isLatestOnly();
     }
 
-    Delivery<T> delivery(Sources<T> sources, Handler handler, Ledger<T> ledger, Platform platform) {
+    /** The name MUST be the attachment's: a copy has to catch up while its child waits for the switch with all transactions that it may have. */
+    Delivery<T> delivery(String name, Sources<T> sources, Handler handler, Ledger<T> ledger, Platform platform) {
         if (lines != null) {
             return lines.make(passing, handler, ledger, sources, platform);
         }
@@ -43,7 +44,7 @@ public record Drive<T>(
         }
         Projection foreign = spec.projection();
         if (foreign == null) {
-            return Delivery.to(spec.name(), Objects.requireNonNull(spec.transactional()), handler, sources.cursors());
+            return Delivery.to(name, Objects.requireNonNull(spec.transactional()), handler, sources.cursors());
         }
         return spec.concurrency() == 1
                 ? Delivery.to(foreign, handler)

@@ -65,7 +65,7 @@ class RefusalTest {
     }
 
     @Test
-    void a_rebuild_of_an_unknown_child_with_the_known_ones_and_one_beside_of_a_transactional_one() {
+    void a_rebuild_of_an_unknown_child_with_the_known_ones_and_one_beside_of_a_store_without_copies() {
         try (Fanout<MemoryTransaction> fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
                 .child("table", c -> c.of("assets").transactional((event, tx) -> Outcome.applied()))
                 .build()) {
@@ -76,11 +76,12 @@ class RefusalTest {
                     () -> fanout.rebuilds().cancel("tabel"))) {
                 assertThatThrownBy(unknown).hasMessageContainingAll("'tabel'", "table");
             }
-            for (Option more : List.of(Option.BESIDE, Option.DRILL)) {
-                assertThatThrownBy(() -> fanout.rebuilds().start("table", more))
-                        .isInstanceOf(StartRefusedException.class)
-                        .hasMessageContaining("rebuild it in place");
-            }
+            assertThatThrownBy(() -> fanout.rebuilds().start("table", Option.BESIDE))
+                    .isInstanceOf(StartRefusedException.class)
+                    .hasMessageContainingAll("implement Generations", "rebuild it in place");
+            assertThatThrownBy(() -> fanout.rebuilds().start("table", Option.DRILL))
+                    .isInstanceOf(StartRefusedException.class)
+                    .hasMessageContaining("implement Inspectable");
         }
     }
 

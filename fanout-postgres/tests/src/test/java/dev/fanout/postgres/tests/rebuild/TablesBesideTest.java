@@ -25,6 +25,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,7 @@ class TablesBesideTest {
 
     private final TestDatabase database;
     private final AtomicInteger refusals = new AtomicInteger();
+    private final ReentrantLock firstTable = new ReentrantLock();
     private volatile boolean refusing;
     private HikariDataSource pool;
     private Fanout<Connection> fanout;
@@ -52,7 +54,12 @@ class TablesBesideTest {
 
         @Override
         public Outcome apply(Event event, Connection tx) throws SQLException {
-            return new ToldTable(table(0)).apply(event, tx);
+            firstTable.lock();
+            try {
+                return new ToldTable(table(0)).apply(event, tx);
+            } finally {
+                firstTable.unlock();
+            }
         }
 
         @Override
@@ -124,7 +131,7 @@ class TablesBesideTest {
         refusing = false;
         await().atMost(Engines.PATIENCE).until(() -> {
             changeAll();
-            return fanout.rebuilds().latest("told").orElseThrow().state() != State.FILLING;
+            return hasTakenOver();
         });
         assertThat(done().parked()).isZero();
         assertThat(tables()).containsExactly("told_1");
@@ -142,6 +149,24 @@ class TablesBesideTest {
         Accounts.assertConserved(database);
     }
 
+    /** Deliveries that wait for the switch keep their connections: a copy that shared the child's never caught up under load. */
+    @Test
+    void the_copy_takes_over_while_the_child_holds_all_connections_that_it_may() throws Exception {
+        firstTable.lock();
+        try {
+            changeAll();
+            await().atMost(Engines.PATIENCE).until(() -> firstTable.getQueueLength() == 2);
+            fanout.rebuilds().start("told", Option.BESIDE);
+            await().atMost(Engines.PATIENCE).until(this::hasTakenOver);
+        } finally {
+            firstTable.unlock();
+        }
+
+        assertReadersHaveEachEventOnce();
+        assertThat(database.column("select distinct version from derived.told_1 where not replayed"))
+                .containsExactly("3");
+    }
+
     @Test
     void a_drill_names_the_entity_whose_rows_differ_and_drops_its_table() {
         database.execute("delete from derived.told where asset = 'a3' and version = 1");
@@ -150,6 +175,10 @@ class TablesBesideTest {
         assertThat(done().cause()).contains("1 of 6 entities differ from their history: " + EntityRef.of("asset", "a3"));
         assertThat(tables()).containsExactly("told_0");
         assertThat(fanout.status().children()).allMatch(child -> child.needsRebuild());
+    }
+
+    private boolean hasTakenOver() {
+        return fanout.rebuilds().latest("told").orElseThrow().state() != State.FILLING;
     }
 
     private void changeAll() throws Exception {
