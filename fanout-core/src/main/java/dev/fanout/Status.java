@@ -157,7 +157,9 @@ public record Status(List<Lane> lanes, List<Child> children, Optional<Instant> h
      * @return true if the outbox is empty, every child is at its stream's head, and none is being filled in place
      */
     public boolean isDrained() {
-        return waiting() == 0 && children.stream().allMatch(child -> child.pending() == 0 && child.lag().events() == 0);
+        return waiting() == 0
+                && children.stream()
+                        .allMatch(child -> child.pending() == 0 && child.lag().events() == 0);
     }
 
     /**

@@ -108,27 +108,26 @@ abstract sealed class Copy<P> {
             return (Projection) projection;
         }
 
-    @Override
-    public Outcome apply(Event event) throws Exception {
-        return isOpen() ? said(opened().apply(event)) : LATER;
-    }
-
-    @Override
-    public List<Outcome> apply(List<Event> slab) throws Exception {
-        return isOpen() ? opened().apply(slab).stream().map(this::said).toList() : List.of(LATER);
-    }
-
-    /** No event is to blame for a copy that can't be opened: none is set aside for it. */
-    private boolean isOpen() {
-        try {
-            opened();
-            return true;
-        } catch (Exception failure) {
-            LOG.warn("copy={} can't be opened, and is tried again in {}", generation, LATER.after(), failure);
-            return false;
+        @Override
+        public Outcome apply(Event event) throws Exception {
+            return isOpen() ? said(opened().apply(event)) : LATER;
         }
-    }
 
+        @Override
+        public List<Outcome> apply(List<Event> slab) throws Exception {
+            return isOpen() ? opened().apply(slab).stream().map(this::said).toList() : List.of(LATER);
+        }
+
+        /** No event is to blame for a copy that can't be opened: none is set aside for it. */
+        private boolean isOpen() {
+            try {
+                opened();
+                return true;
+            } catch (Exception failure) {
+                LOG.warn("copy={} can't be opened, and is tried again in {}", generation, LATER.after(), failure);
+                return false;
+            }
+        }
 
         @Override
         public void reset() throws Exception {
@@ -137,7 +136,8 @@ abstract sealed class Copy<P> {
     }
 
     /** Within the database. */
-    private static final class Tables<T> extends Copy<TransactionalProjection<T>> implements TransactionalProjection<T> {
+    private static final class Tables<T> extends Copy<TransactionalProjection<T>>
+            implements TransactionalProjection<T> {
 
         Tables(Generations<?> store, int generation) {
             super(store, generation);

@@ -68,11 +68,7 @@ public final class FillingWorker implements Worker {
      * @param fillers makes what fills the partition
      * @param serving what comes before the cursor
      */
-    public FillingWorker(
-            Worker cursor,
-            Supplier<Optional<Rebuilding>> rebuild,
-            Fillers fillers,
-            Serving serving) {
+    public FillingWorker(Worker cursor, Supplier<Optional<Rebuilding>> rebuild, Fillers fillers, Serving serving) {
         this.cursor = cursor;
         this.rebuild = rebuild;
         this.fillers = fillers;

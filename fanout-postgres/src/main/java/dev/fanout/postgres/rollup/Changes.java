@@ -65,7 +65,8 @@ public record Changes(SortedMap<EntityRef, Share> shares, SortedMap<Group, Diffe
      * @param contribution says what an event's entity adds as of that event
      * @return the newest share that the slab has for each of its entities
      */
-    public static SortedMap<EntityRef, Share> newest(Collection<Event> slab, Function<Event, Contribution> contribution) {
+    public static SortedMap<EntityRef, Share> newest(
+            Collection<Event> slab, Function<Event, Contribution> contribution) {
         SortedMap<EntityRef, Share> newest = new TreeMap<>();
         for (Event event : slab) {
             Contribution said = event.deleted() ? Contribution.nothing() : contribution.apply(event);

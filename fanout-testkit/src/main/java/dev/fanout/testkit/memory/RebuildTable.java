@@ -123,7 +123,8 @@ final class RebuildTable {
     Optional<Run> filling(Attachment attachment, int partition) {
         return runs.values().stream()
                 .filter(run -> run.rebuild().attachment() == attachment.no())
-                .filter(run -> run.rebuild().state() == State.EMPTYING || run.rebuild().state() == State.FILLING)
+                .filter(run ->
+                        run.rebuild().state() == State.EMPTYING || run.rebuild().state() == State.FILLING)
                 .filter(run -> !place(run.rebuild().no(), partition).through())
                 .findFirst();
     }

@@ -18,7 +18,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A child's projection on one node: it tells the model of each call, and answers as the faults have it. */
-final class SimulatedChild implements Projection, TransactionalProjection<MemoryTransaction>, Inspectable<SimulatedChild> {
+final class SimulatedChild
+        implements Projection, TransactionalProjection<MemoryTransaction>, Inspectable<SimulatedChild> {
 
     private final World world;
     private final VirtualProcess process;

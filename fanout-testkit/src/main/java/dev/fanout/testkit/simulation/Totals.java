@@ -86,7 +86,8 @@ final class Totals {
                     .reduce(Contribution.nothing(), (older, newer) -> newer);
             if (last instanceof Member member) {
                 anew.merge(count(entity.tenant(), member.group()), 1L, Long::sum);
-                anew.merge(total(entity.tenant(), member.group()), member.amount().longValueExact(), Long::sum);
+                anew.merge(
+                        total(entity.tenant(), member.group()), member.amount().longValueExact(), Long::sum);
             }
         });
         anew.forEach((row, sum) -> {

@@ -172,7 +172,8 @@ class TablesBesideTest {
         database.execute("delete from derived.told where asset = 'a3' and version = 1");
         fanout.rebuilds().start("told", Option.DRILL);
 
-        assertThat(done().cause()).contains("1 of 6 entities differ from their history: " + EntityRef.of("asset", "a3"));
+        assertThat(done().cause())
+                .contains("1 of 6 entities differ from their history: " + EntityRef.of("asset", "a3"));
         assertThat(tables()).containsExactly("told_0");
         assertThat(fanout.status().children()).allMatch(child -> child.needsRebuild());
     }
@@ -197,7 +198,9 @@ class TablesBesideTest {
     }
 
     private Rebuild done() {
-        Rebuild end = fanout.rebuilds().await("told", Engines.PATIENCE, progress -> {}).orElseThrow();
+        Rebuild end = fanout.rebuilds()
+                .await("told", Engines.PATIENCE, progress -> {})
+                .orElseThrow();
         assertThat(end.state()).isEqualTo(State.DONE);
         return end;
     }
