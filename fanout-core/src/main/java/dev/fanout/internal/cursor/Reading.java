@@ -93,15 +93,14 @@ final class Reading {
     }
 
     private void confirm(@Nullable LogRecord seen) {
-        if (seen == null) {
-            return;
-        }
-        LogRecord there = last(log.read(partition, seen.position(), 1, 1, Duration.ZERO));
-        if (there == null
-                || !there.event().id().equals(seen.event().id())
-                || !there.committedAt().equals(seen.committedAt())) {
+        if (seen != null && !isStored(seen)) {
             throw new ForgottenException("the log no longer holds what was read at position " + seen.position());
         }
+    }
+
+    private boolean isStored(LogRecord seen) {
+        LogRecord there = last(log.read(partition, seen.position(), 1, 1, Duration.ZERO));
+        return there != null && there.event().id().equals(seen.event().id()) && there.committedAt().equals(seen.committedAt());
     }
 
     private static @Nullable LogRecord last(Log.Slab slab) {
@@ -137,6 +136,10 @@ final class Reading {
         List<LogRecord> due = known.stream()
                 .takeWhile(one -> !one.committedAt().isAfter(published))
                 .toList();
+        // MUST be held against the log: what a crash undid was published again later, and is not due yet
+        if (!due.isEmpty() && !isStored(due.get(due.size() - 1))) {
+            return stored(position, limit, bytes);
+        }
         return new Log.Slab(
                 due,
                 known.stream()

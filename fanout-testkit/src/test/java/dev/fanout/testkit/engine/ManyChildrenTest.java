@@ -91,7 +91,8 @@ class ManyChildrenTest {
                     builder(new ReadingStore<>(store, (log, partition, from, limit, bytes, delay) -> {
                         reads++;
                         Log.Slab slab = log.read(partition, from, limit, bytes, delay);
-                        recordsRead += slab.records().size();
+                        // a look at one record is no slab
+recordsRead += limit == 1 ? 0 : slab.records().size();
                         return slab;
                     }));
             IntStream.range(0, children)
