@@ -45,7 +45,7 @@ class PostgresServerTest {
 
     @Test
     void where_a_container_that_nobody_asked_for_can_not_be_started_the_embedded_server_is() {
-        PostgresSource source = new PostgresSource(PostgresSource.Kind.DOCKER_OR_EMBEDDED, "localhost:1/no/such:image");
+        PostgresSource source = new PostgresSource(PostgresSource.Kind.DOCKER_OR_EMBEDDED, "No Such Image");
         try (PostgresServer instead = Servers.start(source, Durability.NONE)) {
             assertThat(instead).isInstanceOf(EmbeddedPostgres.class);
             instead.createDatabase().close();
