@@ -361,7 +361,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
 
     /** The entities to set aside, settled as parked. */
     private List<Poison> poison(SlabPlan plan, Round<T> round, long begun) {
-        boolean alone = !round.hasSucceeded() && outlook.isTooQuiet(plan, held);
+        boolean alone = !round.hasSucceeded() && outlook.isTooQuiet(plan, held, attachment.isCopy());
         boolean cramped = !round.hasSucceeded() && outlook.isFull(ledger);
         List<Poison> poison = held.takePoison(begun, platform.nanoTime(), alone, cramped);
         poison.forEach(one -> plan.park(one.record().entityNo()));

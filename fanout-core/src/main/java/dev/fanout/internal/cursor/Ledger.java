@@ -193,13 +193,13 @@ public final class Ledger<T> {
     }
 
     private void reload() {
-        memory++;
         at = null;
         gates.clear();
     }
 
     /** Forgets everything, also what was settled ahead. */
     void forget() {
+        memory++;
         reload();
         ahead.clear();
     }

@@ -119,9 +119,12 @@ final class Outlook {
         return isBlocked && bypass.isFull(ledger.ahead());
     }
 
-    /** Whether there is too little to deliver to tell broken events from an outage. Behind a page nobody can be found to tell. */
-    boolean isTooQuiet(SlabPlan plan, Held held) {
-        int few = reading.isPaged() ? FEW : 1;
+    /**
+     * Whether there is too little to deliver to tell broken events from an outage. Behind a page nobody can be found to tell. A copy is
+     * in no hurry, and must not take its child's place for having parked what an outage refused.
+     */
+    boolean isTooQuiet(SlabPlan plan, Held held, boolean isCopy) {
+        int few = reading.isPaged() && !isCopy ? FEW : 1;
         return held.entities().size() <= few
                 && plan.due().stream().map(Due::entityNo).distinct().count() <= few;
     }

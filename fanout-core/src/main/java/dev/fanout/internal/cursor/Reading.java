@@ -100,7 +100,9 @@ final class Reading {
 
     private boolean isStored(LogRecord seen) {
         LogRecord there = last(log.read(partition, seen.position(), 1, 1, Duration.ZERO));
-        return there != null && there.event().id().equals(seen.event().id()) && there.committedAt().equals(seen.committedAt());
+        return there != null
+                && there.event().id().equals(seen.event().id())
+                && there.committedAt().equals(seen.committedAt());
     }
 
     private static @Nullable LogRecord last(Log.Slab slab) {

@@ -45,6 +45,7 @@ final class Filling {
     private final List<Item> undecided = new ArrayList<>();
     private final List<Decided> decided = new ArrayList<>();
     private final List<Failure> failures = new ArrayList<>();
+    private long requeuedBelow;
     private boolean hung;
 
     /** An instance's function failed for an event. */
@@ -65,6 +66,11 @@ final class Filling {
         this.room = room;
         this.watch = watch;
         this.platform = platform;
+    }
+
+    /** Says that records before a position were requeued: the log may not hold them any more, so nobody can fall back to them. */
+    void requeuedBelow(long cursor) {
+        requeuedBelow = cursor;
     }
 
     /** Puts a record into the line of an instance that wants it by its words, unless something is against it. */
@@ -137,7 +143,7 @@ final class Filling {
 
     private void failed(Subscriber one, LogRecord record, Throwable failure, long begun) {
         Trouble trouble = troubles.of(one.no());
-        if (trouble.isDown()) {
+        if (trouble.isDown() && record.position() >= requeuedBelow) {
             int times = trouble.stopped();
             fallen.put(
                     one.no(),
@@ -187,7 +193,14 @@ final class Filling {
     }
 
     private void fall(Subscriber one, LogRecord record, State why) {
-        fallen.put(one.no(), new Behind(one.no(), record.position(), why, one.change(), 0, null));
+        if (record.position() < requeuedBelow) {
+            blocks.put(
+                    List.of(one.no(), record.entityNo()),
+                    new Block(one.no(), record.entityNo(), 0, false, "requeued events wait for their turn"));
+            undecided.add(item(one, record));
+        } else {
+            fallen.put(one.no(), new Behind(one.no(), record.position(), why, one.change(), 0, null));
+        }
     }
 
     /** Whether the next record is to come with the next step. */

@@ -33,6 +33,13 @@ final class LineReports {
             if (behind.state() == State.SATURATED && one != null) {
                 LOG.debug("queue={} instance={} is saturated at position={}", queue, one, behind.position());
                 listener.instanceSaturated(queue, one.tenant(), one.id());
+            } else if (behind.state() == State.FAILING && behind.attempts() == 1) {
+                LOG.warn(
+                        "queue={} partition={} instance={} waits, since its function fails for all: {}",
+                        queue,
+                        partition,
+                        one,
+                        behind.cause());
             }
         }
     }

@@ -136,6 +136,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         Filling filling;
         try (Watch watch = handler.watch()) {
             filling = new Filling(Passing.ALL, troubles, room, watch, platform);
+            filling.requeuedBelow(ledger.at().position());
             for (Due event : events) {
                 outcomes.add(fanOut(event.record(), filling));
                 if (filling.isOver() || !outcomes.get(outcomes.size() - 1).acknowledged()) {

@@ -10,20 +10,13 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Rebuild;
+import dev.fanout.Rebuilds.Option;
 import dev.fanout.Settings;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Wakes;
-import dev.fanout.spi.Wakes.Hearer;
 import dev.fanout.testkit.memory.MemoryDatabase;
-import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.ForwardingStore;
 import dev.fanout.testkit.spi.VirtualPlatform;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
@@ -31,15 +24,16 @@ import org.junit.jupiter.api.Test;
 class BrokenSlabTest {
 
     private static final int SLAB = 8;
+    private static final Duration UNDECIDED = Duration.ofMinutes(2);
 
     private final VirtualPlatform time = VirtualPlatform.seeded(42);
     private final MemoryDatabase database = MemoryDatabase.create();
-    private final List<Wakes.Hearer> hearers = new ArrayList<>();
+    private final DeafenedStore store = new DeafenedStore(database.connect(time));
     private Fanout<MemoryTransaction> fanout;
 
     private void start(UnaryOperator<ChildSpec<MemoryTransaction>> kind) {
-        fanout = Fanout.builder(new Overheard(database.connect(time)))
-                .settings(Settings.defaults().slabRecords(SLAB))
+        fanout = Fanout.builder(store)
+                .settings(Settings.defaults().slabRecords(SLAB).undecidedFor(UNDECIDED))
                 .stream("assets", s -> s.entities("asset"))
                 .stream("copies", s -> s)
                 .child("child", c -> kind.apply(c.of("assets").filter("picky")))
@@ -71,7 +65,7 @@ class BrokenSlabTest {
     @Test
     void others_pass_on_a_node_that_does_not_listen() {
         start(child -> child.projection(event -> Outcome.applied()));
-        hearers.forEach(Wakes.Hearer::disconnected);
+        store.deafen();
         assertOthersPass();
     }
 
@@ -86,13 +80,29 @@ class BrokenSlabTest {
                 : Outcome.failed(new IllegalStateException("bad")));
 
         fanout.rebuilds().start("child");
-        time.pass(Settings.defaults().undecidedFor().plusMinutes(2));
+        time.pass(UNDECIDED.plusMinutes(2));
 
         Rebuild end = fanout.rebuilds()
                 .await("child", Duration.ofSeconds(1), progress -> {})
                 .orElseThrow();
         assertThat(end.state()).isEqualTo(Rebuild.State.DONE);
         assertThat(end.parked()).isEqualTo(2);
+    }
+
+    @Test
+    void a_small_copy_whose_store_is_down_parks_nothing_and_does_not_take_over() {
+        Shelf shelf = new Shelf();
+        start(child -> child.selfGated(shelf));
+        List.of("1", "2", "3").forEach(id -> FailingScene.appendTo(fanout, id));
+        time.pass(Duration.ofSeconds(2));
+        shelf.open(1);
+        shelf.copy(1).answer(event -> Outcome.failed(new IllegalStateException("down")));
+
+        fanout.rebuilds().start("child", Option.BESIDE);
+        time.pass(UNDECIDED.plusMinutes(2));
+
+        assertThat(shelf.copy(1).told()).isNotEmpty();
+        assertThat(shelf.serving).isZero();
     }
 
     private void assertOthersPass() {
@@ -105,52 +115,5 @@ class BrokenSlabTest {
         time.pass(Duration.ofMinutes(1));
         assertThat(fanout.children().parked("child")).hasSize(2);
         assertThat(fanout.status().isDrained()).isTrue();
-    }
-
-    /** Lets the test tell the node that it has lost its listener. */
-    private final class Overheard extends ForwardingStore<MemoryTransaction> implements Wakes {
-
-        private final MemoryStore store;
-
-        Overheard(MemoryStore store) {
-            super(store);
-            this.store = store;
-        }
-
-        @Override
-        public Appends<MemoryTransaction> appends() {
-            return store.appends();
-        }
-
-        @Override
-        public Cursors<MemoryTransaction> cursors() {
-            return store.cursors();
-        }
-
-        @Override
-        public Wakes wakes() {
-            return this;
-        }
-
-        @Override
-        public void listen(Hearer hearer) {
-            hearers.add(hearer);
-            store.wakes().listen(hearer);
-        }
-
-        @Override
-        public void stop() {
-            store.wakes().stop();
-        }
-
-        @Override
-        public boolean hold(int lane) {
-            return store.wakes().hold(lane);
-        }
-
-        @Override
-        public OptionalLong letGo(int lane) {
-            return store.wakes().letGo(lane);
-        }
     }
 }

@@ -7,6 +7,8 @@ import dev.fanout.EntityRef;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue.State;
 import dev.fanout.Settings;
+import dev.fanout.spi.Store;
+import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -20,6 +22,14 @@ class FailingInstanceTest extends QueueScene {
 
     private static final EntityRef BAD = EntityRef.of("asset", "bad");
     private static final Duration RETRIED = Duration.ofMinutes(2);
+
+    private DeafenedStore store;
+
+    @Override
+    Store<MemoryTransaction> connect() {
+        store = new DeafenedStore(database.connect(time.another()));
+        return store;
+    }
 
     @BeforeEach
     void register() {
@@ -116,6 +126,15 @@ class FailingInstanceTest extends QueueScene {
 
         assertThat(line("a")).containsExactlyInAnyOrderElementsOf(line("other"));
         assertThat(instance("a").state()).isEqualTo(State.FLOWING);
+    }
+
+    @Test
+    void a_node_that_does_not_listen_pauses_in_an_outage_too() {
+        store.deafen();
+        down = true;
+        change(IntStream.range(0, 500).mapToObj(String::valueOf).toArray(String[]::new));
+
+        assertThat(shown).hasSizeBetween(1, 100);
     }
 
     @Test

@@ -92,7 +92,7 @@ class ManyChildrenTest {
                         reads++;
                         Log.Slab slab = log.read(partition, from, limit, bytes, delay);
                         // a look at one record is no slab
-recordsRead += limit == 1 ? 0 : slab.records().size();
+                        recordsRead += limit == 1 ? 0 : slab.records().size();
                         return slab;
                     }));
             IntStream.range(0, children)

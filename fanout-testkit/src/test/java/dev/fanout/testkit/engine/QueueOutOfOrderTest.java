@@ -67,4 +67,21 @@ class QueueOutOfOrderTest extends QueueScene {
 
         assertThat(line("i0")).hasSize(130);
     }
+
+    @Test
+    void what_is_requeued_when_the_log_has_forgotten_it_waits_for_room_in_a_full_line() {
+        start(child -> child.filter(ASKS));
+        queue.register(InstanceSpec.of("slow").depthLimit(1));
+        broken.add("bad");
+        change("bad", "bad", "other");
+        time.pass(kept.plus(RETRIED));
+        broken.clear();
+
+        fanout.children().requeue(QUEUE);
+        time.pass(Duration.ofSeconds(5));
+        queue.register(InstanceSpec.of("slow"));
+        time.pass(Duration.ofSeconds(5));
+
+        assertThat(line("slow")).containsExactly("other/1", "bad/1", "bad/2");
+    }
 }

@@ -59,4 +59,9 @@ class DrawnRegressionsTest {
     void the_end_of_a_slab_is_not_left_out_when_the_next_is_smaller() {
         Simulation.seeded(110178).run();
     }
+
+    @Test
+    void what_a_crash_had_published_again_is_not_due_by_its_first_time() {
+        Simulation.seeded(110).run();
+    }
 }
