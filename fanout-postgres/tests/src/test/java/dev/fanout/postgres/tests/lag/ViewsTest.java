@@ -4,6 +4,7 @@ package dev.fanout.postgres.tests.lag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.Append;
 import dev.fanout.Fanout;
@@ -11,12 +12,18 @@ import dev.fanout.Outcome;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import java.io.BufferedReader;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -97,6 +104,41 @@ class ViewsTest {
                         "bad1 2 parked",
                         "bad2 1 parked",
                         "bad2 2 parked");
+    }
+
+    /** The embedded server brings no client, so this runs where one is installed. */
+    @Test
+    void psql_reads_each_view_under_load() throws Exception {
+        Optional<Path> psql = Pattern.compile(File.pathSeparator)
+                .splitAsStream(System.getenv("PATH"))
+                .map(folder -> Path.of(folder, "psql"))
+                .filter(Files::isExecutable)
+                .findFirst();
+        assumeTrue(psql.isPresent(), "psql is installed");
+        ProcessBuilder look = new ProcessBuilder(
+                        psql.get().toString(),
+                        "-XAtw",
+                        "-U",
+                        watched.schema + "_anna",
+                        "-d",
+                        database.jdbcUrl().substring("jdbc:".length()),
+                        "-c",
+                        """
+                select (select bool_and(balanced) from fanout.audit), (select bool_and(behind >= 0) from fanout.lag),
+                       exists (select from fanout.divergence where id = 'bad' and why = 'parked'),
+                       exists (select from fanout.blockers where kind = 'lease')""".replace("fanout.", watched.schema + "."))
+                .redirectError(ProcessBuilder.Redirect.INHERIT);
+        fanout.start();
+        append("bad");
+        await().atMost(Engines.PATIENCE).until(() -> lacking("search").contains("bad 1 parked"));
+
+        CompletableFuture<Void> load = CompletableFuture.runAsync(() -> write(0), Engines.ASIDE);
+        do {
+            try (BufferedReader answer = look.start().inputReader()) {
+                assertThat(answer.lines()).containsExactly("t|t|t|t");
+            }
+        } while (!load.isDone());
+        load.join();
     }
 
     private void write(int writer) {
