@@ -50,7 +50,7 @@ enum BrokenEngine {
             ""),
 
     TAIL_IGNORED(
-            4,
+            55,
             "an attachment at the tail begins where an earlier one may have been",
             "dev.fanout.testkit.memory.CursorTable",
             "journal.put(cursors, new Place(attachment.no(), partition), new Cursor(0, position, Counts.NONE));",
@@ -114,7 +114,7 @@ enum BrokenEngine {
             "} else if (gate.parked() && held.contains(entity)) {"),
 
     REQUEUED_OUTSIDE_THE_LOOP(
-            425,
+            646,
             "a request for parked events is carried out by who hears of it, beside the loop of the partition's owner",
             "dev.fanout.internal.cursor.CursorWorker",
             """
@@ -141,14 +141,14 @@ enum BrokenEngine {
             "long shown = Long.MAX_VALUE;"),
 
     REBUILT_AHEAD_OF_THE_CURSOR(
-            4,
+            25,
             "a rebuild brings as a replay what the child's cursor has yet to deliver",
             "dev.fanout.internal.rebuild.HistoryReader",
             "turn(read.records().stream().filter(record -> !undelivered.has(record)).toList());",
             "turn(read.records());"),
 
     WAITING_FOR_OTHERS_LEFT_OUT(
-            613,
+            958,
             "a rebuild leaves out what waits in the outbox for another stream",
             "dev.fanout.testkit.memory.MemoryHistory",
             "database.outbox.events(stream)",
@@ -169,7 +169,7 @@ enum BrokenEngine {
             "(int) Math.min(limit, end - from), bytes, Duration.ZERO)"),
 
     HISTORY_READ_AHEAD(
-            112,
+            402,
             "a history is read ahead like a log",
             "dev.fanout.internal.cursor.Slabs",
             "return readersOf(at) == 0 ? List.of() : read(at, from, 1, true, log);",
@@ -183,7 +183,7 @@ enum BrokenEngine {
             "ledger.settleAhead(event.position(), Fate.PARKED)"),
 
     GIVEN_TOO_EARLY(
-            4,
+            25,
             "a rebuild takes the event behind the last one that the child was given for one that it was given, too",
             "dev.fanout.internal.rebuild.Undelivered",
             "version > given.getOrDefault(entity, 0L)",
@@ -203,7 +203,7 @@ enum BrokenEngine {
             "? other : one",
             "? one : other"),
     APPLIED_TOO_EARLY(
-            2,
+            12,
             "who waits is told that an event is applied when the one before it is",
             "dev.fanout.internal.Question",
             "if (gate.isPresent() && gate.get().version() >= version) {",
@@ -217,7 +217,7 @@ enum BrokenEngine {
             ""),
 
     EMPTIED_AND_LEFT(
-            1421,
+            5726,
             "nobody knows of a store that a stale owner has emptied",
             "dev.fanout.internal.rebuild.RebuildWorker",
             "lacking = lacking || history.emptied(lease, rebuild);",
