@@ -505,6 +505,20 @@
       <properties>
         <enforcer.skip>true</enforcer.skip>
       </properties>
+      <!-- without the bug checkers, which take most of a compilation; in a folder of its own, so that no other build skips them -->
+      <build>
+        <directory>${project.basedir}/target/run</directory>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <proc>none</proc>
+              <compilerArgs combine.self="override"/>
+              <annotationProcessorPaths combine.self="override"/>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>
