@@ -63,7 +63,12 @@ final class UnreliableWakes implements Wakes {
         Hearer to = hearer;
         if (to != null && !broken) {
             broken = true;
-            process.execute(to::disconnected);
+            // a process that stood still may come to this after the mending; a real listener tells of both in order
+            process.execute(() -> {
+                if (broken) {
+                    to.disconnected();
+                }
+            });
             process.schedule(time, this::mend);
         }
     }

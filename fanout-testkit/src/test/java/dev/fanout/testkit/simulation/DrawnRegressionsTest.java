@@ -65,4 +65,9 @@ class DrawnRegressionsTest {
     void what_a_crash_had_published_again_is_not_due_by_its_first_time() {
         Simulation.seeded(110).run();
     }
+
+    @Test
+    void a_node_that_stood_still_while_its_listener_came_back_is_not_deaf() {
+        Simulation.seeded(1767).run();
+    }
 }
