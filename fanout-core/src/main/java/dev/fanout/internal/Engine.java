@@ -91,7 +91,7 @@ public final class Engine<T> {
         this.monitor = new Monitor(
                 store.distances(), roster::runs, ears::isLost, parts.lagLimits(), parts.settings(), platform, listener);
         Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
-        this.outages = new Outages(backoff, listener);
+        this.outages = new Outages(platform, backoff, listener);
         this.opening = new Activity(platform, new Opening(), outages);
         this.consumers = new Consumers(store, parts.settings(), listener, outages);
         ears.waits().tell(consumers::filled);

@@ -3,6 +3,7 @@ package dev.fanout.internal.step;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,11 +20,18 @@ import org.slf4j.LoggerFactory;
  * then, has failed in another way, or has ended: one that succeeds early says nothing of the connections of the others. An end
  * alone is no news of the store, so the next success tells. A step that began before it was over, and fails after, waited on
  * a connection of that time: it tells of that outage, and begins no other.
+ *
+ * <p>A pool finds its dead connections one by one, so that an outage is followed by several short ones. The listener hears of each; the
+ * log does not warn of those that are over within {@link #AFTERMATH}.
  */
 public final class Outages {
 
     private static final Logger LOG = LoggerFactory.getLogger(Outages.class);
 
+    /** From the word that the store is back. */
+    private static final Duration AFTERMATH = Duration.ofSeconds(5);
+
+    private final Platform platform;
     private final Backoff backoff;
     private final FanoutListener listener;
     private final Map<String, Integer> failures = new HashMap<>();
@@ -34,14 +42,18 @@ public final class Outages {
     private boolean warned;
 
     private long over;
+    private long silentUntil;
 
     /**
      * Makes the record of a healthy engine.
      *
+     * @param platform the clock
      * @param backoff how pauses grow
      * @param listener who hears of the store going and coming
      */
-    public Outages(Backoff backoff, FanoutListener listener) {
+    public Outages(Platform platform, Backoff backoff, FanoutListener listener) {
+        this.platform = platform;
+        this.silentUntil = platform.nanoTime();
         this.backoff = backoff;
         this.listener = listener;
     }
@@ -98,20 +110,20 @@ public final class Outages {
                 cutOff.add(worker);
                 nowDown = !storeDown;
                 storeDown = true;
-                news = firstWarning();
+                news = platform.nanoTime() - silentUntil >= 0 && firstWarning();
             }
         }
-        if (nowDown) {
-            if (news) {
-                LOG.warn("database unavailable, the engine waits and retries cause={}", failure.toString());
-            } else {
-                LOG.info("database still unavailable cause={}", failure.toString());
-            }
-            listener.storeUnavailable(failure);
+        if (news) {
+            LOG.warn("database unavailable, the engine waits and retries cause={}", failure.toString());
+        } else if (nowDown) {
+            LOG.info("a connection to the database failed, the engine retries cause={}", failure.toString());
         } else if (count == 1 && !(failure instanceof StoreUnavailableException)) {
             LOG.warn("worker={} failed and will be tried again", worker, failure);
         } else {
             LOG.debug("worker={} failed again, or with others count={}", worker, count, failure);
+        }
+        if (nowDown) {
+            listener.storeUnavailable(failure);
         }
         return backoff.pause(count);
     }
@@ -123,20 +135,27 @@ public final class Outages {
      */
     public void succeeded(String worker) {
         boolean nowUp;
+        boolean news;
         synchronized (this) {
             if (failures.isEmpty() && !warned) {
                 return;
             }
             forget(worker);
             nowUp = storeDown && cutOff.isEmpty();
-            warned = storeDown && !nowUp;
+            news = nowUp && warned;
+            warned &= storeDown && !nowUp;
+            if (news) {
+                silentUntil = platform.nanoTime() + AFTERMATH.toNanos();
+            }
             if (nowUp) {
                 storeDown = false;
                 over++;
             }
         }
-        if (nowUp) {
+        if (news) {
             LOG.warn("database available again");
+        }
+        if (nowUp) {
             listener.storeAvailable();
         }
     }

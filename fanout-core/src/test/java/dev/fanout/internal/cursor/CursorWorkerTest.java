@@ -310,7 +310,7 @@ class CursorWorkerTest {
         activity[0] = new Activity(
                 platform,
                 worker,
-                new Outages(new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), listener));
+                new Outages(platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), listener));
         slabs.add(worker);
         activity[0].signal();
         platform.settle();

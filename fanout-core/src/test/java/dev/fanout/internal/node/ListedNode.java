@@ -54,7 +54,7 @@ final class ListedNode implements Reconciler.Jobs, FanoutListener {
     }
 
     Outages outages() {
-        return new Outages(new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), this);
+        return new Outages(platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), this);
     }
 
     void start() {

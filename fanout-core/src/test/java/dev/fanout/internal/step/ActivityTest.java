@@ -185,8 +185,8 @@ class ActivityTest {
     @Test
     void a_step_that_may_not_act_says_nothing_of_the_store() {
         List<String> heard = new ArrayList<>();
-        Outages told =
-                new Outages(new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), new FanoutListener() {
+        Outages told = new Outages(
+                platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), new FanoutListener() {
                     @Override
                     public void storeUnavailable(Throwable cause) {
                         heard.add("unavailable");
@@ -214,8 +214,8 @@ class ActivityTest {
     @Test
     void a_worker_whose_activity_has_stopped_does_not_keep_an_outage_up() {
         List<String> heard = new ArrayList<>();
-        Outages told =
-                new Outages(new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), new FanoutListener() {
+        Outages told = new Outages(
+                platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), new FanoutListener() {
                     @Override
                     public void storeAvailable() {
                         heard.add("available");
@@ -238,7 +238,9 @@ class ActivityTest {
 
     private static Outages outages(Platform platform) {
         return new Outages(
-                new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), new FanoutListener() {});
+                platform,
+                new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)),
+                new FanoutListener() {});
     }
 
     private static final class Counting implements Worker {

@@ -81,7 +81,9 @@ class ActivityThreadsTest {
 
     private static Outages outages(Platform platform) {
         return new Outages(
-                new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), new FanoutListener() {});
+                platform,
+                new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)),
+                new FanoutListener() {});
     }
 
     /** Counts a fault when a step overlaps another, or runs after the end. */

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Test;
 class OutagesTest {
 
     private final List<String> heard = new ArrayList<>();
+    private final TestPlatform platform = new TestPlatform();
     private final Outages outages = new Outages(
-            new Backoff(new TestPlatform(), Duration.ofMillis(200), Duration.ofSeconds(5)), new FanoutListener() {
+            platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), new FanoutListener() {
                 @Override
                 public void storeUnavailable(Throwable cause) {
                     heard.add("unavailable");
@@ -106,17 +107,12 @@ class OutagesTest {
 
     @Test
     void a_silence_that_turns_out_to_be_an_outage_is_one_warning() {
-        PrintStream before = System.err;
-        ByteArrayOutputStream log = new ByteArrayOutputStream();
-        System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
-        try {
-            outages.silent();
-            outages.failed("open", outages.over(), down());
-            outages.silent();
-        } finally {
-            System.setErr(before);
-        }
-        assertThat(log.toString(StandardCharsets.UTF_8)).containsOnlyOnce("WARN");
+        assertThat(warnings(() -> {
+                    outages.silent();
+                    outages.failed("open", outages.over(), down());
+                    outages.silent();
+                }))
+                .isEqualTo(1);
         assertThat(heard).containsExactly("unavailable");
     }
 
@@ -147,6 +143,47 @@ class OutagesTest {
         assertThat(outages.failed("child/a/0", outages.over(), down())).isLessThanOrEqualTo(Duration.ofMillis(200));
         outages.succeeded("lane/0");
         assertThat(outages.failed("lane/0", outages.over(), down())).isLessThanOrEqualTo(Duration.ofMillis(200));
+    }
+
+    @Test
+    void dead_connections_that_a_pool_finds_one_by_one_are_one_pair_of_warnings() {
+        assertThat(warnings(() -> {
+                    for (int connection = 0; connection < 10; connection++) {
+                        failOnce();
+                        platform.pass(Duration.ofMillis(200));
+                    }
+                }))
+                .isEqualTo(2);
+        assertThat(heard).hasSize(20);
+    }
+
+    @Test
+    void an_outage_that_follows_another_at_once_is_warned_of_if_it_lasts() {
+        failOnce();
+        outages.failed("lane/0", outages.over(), down());
+        platform.pass(Duration.ofSeconds(5));
+
+        assertThat(warnings(this::failOnce)).isEqualTo(2);
+    }
+
+    private void failOnce() {
+        outages.failed("lane/0", outages.over(), down());
+        outages.succeeded("lane/0");
+    }
+
+    private static long warnings(Runnable during) {
+        PrintStream before = System.err;
+        ByteArrayOutputStream log = new ByteArrayOutputStream();
+        System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
+        try {
+            during.run();
+        } finally {
+            System.setErr(before);
+        }
+        return log.toString(StandardCharsets.UTF_8)
+                .lines()
+                .filter(line -> line.contains("WARN"))
+                .count();
     }
 
     private static StoreUnavailableException down() {
