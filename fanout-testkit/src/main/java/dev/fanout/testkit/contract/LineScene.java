@@ -65,13 +65,22 @@ abstract class LineScene<T> extends Scene<T> {
     final long filled(InstanceSpec spec, List<LogRecord> records) {
         store.queues().register(QUEUE, List.of(new Registration(spec, null)));
         long line = claims.line(QUEUE, TENANT, spec.id()).orElseThrow().no();
-        List<Item> items = records.stream()
+        enqueue(new Enqueued(items(line, records), List.of(), Set.of()));
+        return line;
+    }
+
+    static List<Item> items(long line, List<LogRecord> records) {
+        return records.stream()
                 .map(record -> new Item(
                         line,
                         record.position(),
                         record.entityNo(),
                         record.event().version()))
                 .toList();
+    }
+
+    /** Writes a step that leaves the cursor where it is. */
+    final void enqueue(Enqueued enqueued) {
         Cursor from = store.cursors().cursor(queue, 0);
         store.cursors()
                 .advance(new Advance(
@@ -85,8 +94,7 @@ abstract class LineScene<T> extends Scene<T> {
                                 Parking.NONE,
                                 List.of(),
                                 Optional.empty())
-                        .enqueueing(new Enqueued(items, List.of(), Set.of())));
-        return line;
+                        .enqueueing(enqueued));
     }
 
     final List<Claim> claim(long line, int most) {

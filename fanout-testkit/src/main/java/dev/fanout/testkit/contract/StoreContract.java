@@ -159,6 +159,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Entities that are blocked for an instance. */
+    @Nested
+    class Blocking extends BlockContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Reading what is due. */
     @Nested
     class Delaying extends DelayContract<T> {

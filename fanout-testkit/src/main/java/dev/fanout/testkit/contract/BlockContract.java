@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.InstanceSpec;
+import dev.fanout.spi.Blocks;
+import dev.fanout.spi.Blocks.Block;
+import dev.fanout.spi.Blocks.Decided;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.Queues.Enqueued;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Entities that are blocked for one instance of a queue, and their undecided events. */
+abstract class BlockContract<T> extends LineScene<T> {
+
+    private static final String ID = "picky";
+
+    private Blocks blocks;
+    private long line;
+    private long entity;
+
+    @BeforeEach
+    void register() {
+        blocks = store.queues().blocks();
+        line = filled(InstanceSpec.of(ID), List.of());
+        entity = read(assets(0)).get(0).entityNo();
+    }
+
+    @Test
+    void undecided_events_are_kept_once_in_version_order_and_out_of_the_line() {
+        block(false);
+        Block block = block(false);
+
+        assertThat(blocks.of(QUEUE, 0)).containsExactly(block);
+        assertThat(blocks.of(QUEUE, 1)).isEmpty();
+        assertThat(undecided()).containsExactly(1L, 2L, 3L);
+        assertThat(claim(line, 9)).isEmpty();
+    }
+
+    @Test
+    void the_first_undecided_event_is_read_however_large_it_is() {
+        block(false);
+
+        assertThat(blocks.undecided(line, entity, 1, 9, 1))
+                .extracting(one -> one.event().version())
+                .containsExactly(2L);
+    }
+
+    @Test
+    void a_block_ends_only_when_all_is_decided() {
+        Block block = block(false);
+
+        decide(2);
+        assertThat(undecided()).containsExactly(3L);
+        assertThat(blocks.of(QUEUE, 0)).containsExactly(block);
+
+        decide(Decided.ALL);
+        assertThat(undecided()).isEmpty();
+        assertThat(blocks.of(QUEUE, 0)).isEmpty();
+    }
+
+    @Test
+    void people_change_no_block_that_its_owner_still_tries() {
+        block(false);
+
+        assertThat(blocks.parked(QUEUE, TENANT, ID, 9)).isEmpty();
+        assertThat(unpark(Wish.DISCARD)).isZero();
+        assertThat(undecided()).hasSize(3);
+    }
+
+    @Test
+    void a_requeue_hands_a_parked_entity_back_with_its_events() {
+        block(true);
+        assertThat(blocks.parked(QUEUE, TENANT, ID, 9)).hasSize(1);
+
+        assertThat(unpark(Wish.REQUEUE)).isEqualTo(1);
+        assertThat(blocks.of(QUEUE, 0)).extracting(Block::parked).containsExactly(false);
+        assertThat(undecided()).hasSize(3);
+    }
+
+    @Test
+    void a_discard_hands_it_back_without_them() {
+        block(true);
+
+        assertThat(unpark(Wish.DISCARD)).isEqualTo(1);
+        assertThat(blocks.of(QUEUE, 0)).extracting(Block::parked).containsExactly(false);
+        assertThat(undecided()).isEmpty();
+    }
+
+    @Test
+    void an_owner_can_have_come_as_far_as_records_are_due() {
+        assertThat(store.queues().horizon(queue, 0))
+                .isEqualTo(read(assets(0)).get(8).position() + 1);
+    }
+
+    private Block block(boolean parked) {
+        Block block = new Block(line, entity, 2, parked, "broken");
+        List<LogRecord> records =
+                read(assets(0)).stream().filter(one -> one.entityNo() == entity).toList();
+        change(new Blocks.Changes(List.of(block), items(line, records), List.of()));
+        return block;
+    }
+
+    private void decide(long upTo) {
+        change(new Blocks.Changes(List.of(), List.of(), List.of(new Decided(line, entity, upTo))));
+    }
+
+    private void change(Blocks.Changes changes) {
+        enqueue(new Enqueued(List.of(), List.of(), Set.of(), changes, Map.of()));
+    }
+
+    private long unpark(Wish wish) {
+        return blocks.unpark(QUEUE, TENANT, ID, Optional.empty(), wish);
+    }
+
+    private List<Long> undecided() {
+        return blocks.undecided(line, entity, 0, 9, Integer.MAX_VALUE).stream()
+                .map(one -> one.event().version())
+                .toList();
+    }
+}
