@@ -118,7 +118,7 @@ final class Reading {
 
     private Log.Slab shared(long position, int limit, int bytes) {
         if (!delay.isZero()) {
-            return isTrusted ? due(position, limit, bytes) : stored(position, limit, bytes);
+            return due(position, limit, bytes);
         }
         return new Log.Slab(
                 slabs.read(

@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -51,10 +50,12 @@ class ManyChildrenTest {
                 .isLessThanOrEqualTo(3 * new Run(1, seed).reads().get(0));
     }
 
-    @Test
-    void a_hundred_delay_children_are_served_by_the_slabs_that_one_reads() {
+    @ParameterizedTest(name = "deaf: {0}")
+    @ValueSource(booleans = {false, true})
+    void a_hundred_delay_children_are_served_by_the_slabs_that_one_reads(boolean deaf) {
         Run run = new Run(100, 1);
         run.delay = Duration.ofSeconds(5);
+        run.deaf = deaf;
         run.reads();
         assertThat(run.recordsRead).isBetween(EVENTS, 2 * EVENTS);
     }
@@ -70,6 +71,7 @@ class ManyChildrenTest {
         private int recordsRead;
         private Duration delay = Duration.ZERO;
         private int delivered;
+        private boolean deaf;
         private int losesConnectionAfter = -1;
 
         Run(int children, long seed) {
@@ -87,8 +89,9 @@ class ManyChildrenTest {
         /** How often it was read for what was there, and for a burst. */
         List<Integer> reads() {
             MemoryStore store = database.connect(time);
+            DeafenedStore ears = new DeafenedStore(store);
             FanoutBuilder<MemoryTransaction> builder =
-                    builder(new ReadingStore<>(store, (log, partition, from, limit, bytes, delay) -> {
+                    builder(new ReadingStore<>(ears, (log, partition, from, limit, bytes, delay) -> {
                         reads++;
                         Log.Slab slab = log.read(partition, from, limit, bytes, delay);
                         // a look at one record is no slab
@@ -108,6 +111,9 @@ class ManyChildrenTest {
                 // whoever waits listens: so the first connection does not come while they read
                 fanout.awaitApplied("child-0", last, Duration.ofSeconds(1));
                 fanout.start();
+                if (deaf) {
+                    ears.deafen();
+                }
                 int caughtUp = readsUntilDelivered(EVENTS);
                 append(fanout);
                 return List.of(caughtUp, readsUntilDelivered(2 * EVENTS));
