@@ -34,9 +34,6 @@ import java.util.stream.Collectors;
  */
 public final class Desk {
 
-    /** How many lines a search brings: more than a round of claims needs, in a few milliseconds. */
-    private static final int PAGE = 1_000;
-
     /** For how many times the attempts that an item has an event is not blamed that can't be read while no other can be. */
     private static final int DOUBTED = 3;
 
@@ -46,21 +43,18 @@ public final class Desk {
     private final String queue;
     private final Claims claims;
     private final Settings settings;
-    private final Platform platform;
+    private final Search search;
     private final Backoff backoff;
     private final Facts facts;
     private final DepthWatch depths;
     private final Rota rota = new Rota();
     private final List<Runnable> waiting = new CopyOnWriteArrayList<>();
-    private volatile long searched;
-    private volatile long searchedAt;
 
     Desk(String queue, Claims claims, Settings settings, Platform platform, Facts facts, DepthWatch depths) {
         this.queue = queue;
         this.claims = claims;
         this.settings = settings;
-        this.platform = platform;
-        this.searchedAt = platform.nanoTime();
+        this.search = new Search(queue, claims, rota, platform);
         this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.facts = facts;
         this.depths = depths;
@@ -74,17 +68,18 @@ public final class Desk {
      * @return the items
      */
     public List<Item> claim(int most, Duration lease) {
-        boolean overdue =
-                platform.nanoTime() - searchedAt >= settings.pollInterval().toNanos();
+        boolean overdue = search.isOlderThan(settings.pollInterval());
         if (overdue) {
-            search();
+            search.now();
+        } else {
+            search.ifFilled();
         }
         List<Item> items = inTurn(most, lease);
         if (!items.isEmpty()) {
             return items;
         }
         if (!overdue) {
-            search();
+            search.now();
         }
         return anywhere(most, lease);
     }
@@ -133,14 +128,15 @@ public final class Desk {
         return items(lines, got);
     }
 
-    private void search() {
-        List<Line> found = claims.lines(queue, searched, PAGE);
-        if (found.isEmpty() && searched > 0) {
-            found = claims.lines(queue, 0, PAGE);
-        }
-        searched = found.size() < PAGE ? 0 : found.get(found.size() - 1).no();
-        rota.found(found);
-        searchedAt = platform.nanoTime();
+    /** Claims items of any tenant but one, whether or not it is their lines' turn. */
+    List<Item> claimBeside(String tenant, int most, Duration lease) {
+        search.ifFilled();
+        return claim(rota.beside(tenant), most, Look.PLAIN, lease);
+    }
+
+    /** In how many nanoseconds a claim may find what has been put into lines already. */
+    long searchesIn() {
+        return search.dueIn();
     }
 
     /**
@@ -379,6 +375,7 @@ public final class Desk {
 
     /** Notes that something was put into lines. */
     public void filled() {
+        search.filled();
         depths.filled();
         waiting.forEach(Runnable::run);
     }

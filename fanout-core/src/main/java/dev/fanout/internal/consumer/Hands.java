@@ -13,9 +13,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles items on the platform's threads, several at a time, those of one entity one after another. Safe for use by many threads.
+ *
+ * <p>Where most items are of one tenant, the <em>crowd</em>, those of others overtake them: they have every second turn, and wait for one
+ * item of the crowd, not for all of an entity.
  */
 final class Hands {
 
@@ -24,9 +30,12 @@ final class Hands {
     private final int concurrency;
     private final Runnable done;
     private final Deque<List<ClaimedItem>> waiting = new ArrayDeque<>();
+    private final Deque<List<ClaimedItem>> overtaking = new ArrayDeque<>();
     private List<Handled> handled = new ArrayList<>();
     private int working;
     private boolean ending;
+    private @Nullable String crowd;
+    private boolean overtook;
 
     /** An item and what the handler said of it. */
     record Handled(ClaimedItem item, Outcome outcome) {}
@@ -40,8 +49,8 @@ final class Hands {
         this.done = done;
     }
 
-    /** Takes items to be handled. */
-    void take(List<Item> items) {
+    /** Takes items to be handled; {@code crowd} is null if there is none. */
+    void take(List<Item> items, @Nullable String crowd) {
         Map<Chain, List<ClaimedItem>> chains = new LinkedHashMap<>();
         for (Item item : items) {
             ClaimedItem one = (ClaimedItem) item;
@@ -50,13 +59,18 @@ final class Hands {
         }
         int more;
         synchronized (this) {
-            waiting.addAll(chains.values());
-            more = Math.min(concurrency - working, waiting.size());
+            this.crowd = crowd;
+            chains.values().forEach(chain -> (crowd == null || isOfCrowd(chain) ? waiting : overtaking).add(chain));
+            more = Math.min(concurrency - working, waiting.size() + overtaking.size());
             working += more;
         }
         for (int i = 0; i < more; i++) {
             platform.execute(this::work);
         }
+    }
+
+    private boolean isOfCrowd(List<ClaimedItem> chain) {
+        return chain.get(0).tenant().equals(crowd);
     }
 
     private void work() {
@@ -66,17 +80,22 @@ final class Hands {
     }
 
     private synchronized List<ClaimedItem> next() {
-        if (waiting.isEmpty()) {
+        if (isIdle()) {
             working--;
             return List.of();
         }
-        return waiting.removeFirst();
+        overtook = !overtaking.isEmpty() && (!overtook || waiting.isEmpty());
+        return (overtook ? overtaking : waiting).removeFirst();
     }
 
     /** What follows an event that is not done goes back, so that the entity's order holds; and so does what is left at the end. */
     private void handle(List<ClaimedItem> chain) {
         boolean stopped = false;
-        for (ClaimedItem item : chain) {
+        for (int i = 0; i < chain.size(); i++) {
+            if (i > 0 && !stopped && givesWay(chain.subList(i, chain.size()))) {
+                break;
+            }
+            ClaimedItem item = chain.get(i);
             Outcome outcome = stopped || isEnding() ? Outcome.retry(Duration.ZERO) : handle(item);
             stopped |= !outcome.acknowledged();
             synchronized (this) {
@@ -84,6 +103,15 @@ final class Hands {
             }
         }
         done.run();
+    }
+
+    private synchronized boolean givesWay(List<ClaimedItem> rest) {
+        boolean gives = !overtaking.isEmpty() && isOfCrowd(rest);
+        if (gives) {
+            waiting.addFirst(rest);
+            overtook = false;
+        }
+        return gives;
     }
 
     private Outcome handle(ClaimedItem item) {
@@ -109,8 +137,11 @@ final class Hands {
     /** Begins with nothing more, and takes back what nobody has begun with. */
     synchronized List<ClaimedItem> end() {
         ending = true;
-        List<ClaimedItem> items = waiting.stream().flatMap(List::stream).toList();
+        List<ClaimedItem> items = Stream.concat(waiting.stream(), overtaking.stream())
+                .flatMap(List::stream)
+                .toList();
         waiting.clear();
+        overtaking.clear();
         return items;
     }
 
@@ -121,6 +152,11 @@ final class Hands {
 
     /** Returns whether a hand is free, or soon will be. */
     synchronized boolean isIdle() {
-        return waiting.isEmpty();
+        return waiting.isEmpty() && overtaking.isEmpty();
+    }
+
+    /** Returns the crowd, if it is all that waits. */
+    synchronized Optional<String> crowdAlone() {
+        return overtaking.isEmpty() ? Optional.ofNullable(crowd) : Optional.empty();
     }
 }

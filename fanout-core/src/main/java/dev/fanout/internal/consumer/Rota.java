@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -43,6 +44,9 @@ final class Rota {
     private final Deque<Line> odd = new ArrayDeque<>();
     private final Set<Long> listed = new HashSet<>();
     private final Map<Long, Integer> inHand = new HashMap<>();
+    /** Where something has been seen or settled lately: who is asked out of turn. */
+    private final Map<Long, Line> lately = new LinkedHashMap<>();
+
     private int perLine = 1;
 
     /** Takes the next lines that are to be looked at in some way, as many as are likely to have that many items. */
@@ -53,6 +57,16 @@ final class Rota {
     /** Takes as many as can be looked at in one call. */
     synchronized List<Line> many(Look how) {
         return take(how == Look.PLAIN ? plain : odd, MANY);
+    }
+
+    /** Returns lines of other tenants that are worth asking out of turn. They keep their turns. */
+    synchronized List<Line> beside(String tenant) {
+        List<Line> others = lately.values().stream()
+                .filter(line -> !line.tenant().equals(tenant))
+                .limit(MANY)
+                .toList();
+        lately.clear();
+        return others;
     }
 
     private List<Line> take(Deque<Line> from, int most) {
@@ -78,6 +92,7 @@ final class Rota {
                 inHand.merge(line.no(), count, Integer::sum);
             } else if (!looked || how == Look.ONCE_MORE) {
                 add(line, how == Look.PLAIN ? plain : odd, true);
+                lately.put(line.no(), line);
             } else if (how == Look.PLAIN) {
                 add(line, odd, false);
             }
@@ -102,6 +117,18 @@ final class Rota {
     /** Notes lines in which something is. Where this process has items in hand, others may be free. */
     synchronized void found(List<Line> lines) {
         lines.forEach(line -> add(line, inHand.containsKey(line.no()) ? odd : plain, false));
+        seen(lines);
+    }
+
+    /** The same where that happens often: lines with items in hand are left to have their turn when those are settled. */
+    synchronized void filled(List<Line> lines) {
+        lines.stream().filter(line -> !inHand.containsKey(line.no())).forEach(line -> add(line, plain, false));
+        seen(lines);
+    }
+
+    private void seen(List<Line> lines) {
+        lately.clear();
+        lines.forEach(line -> lately.put(line.no(), line));
     }
 
     /** Notes that an item is not in hand any more; returns whether none of its line is. */
@@ -109,6 +136,7 @@ final class Rota {
         Integer left = inHand.computeIfPresent(line.no(), (no, count) -> count > 1 ? count - 1 : null);
         // also if others are: they may take long, or be forgotten by whoever claimed them
         add(line, plain, false);
+        lately.put(line.no(), line);
         return left == null;
     }
 }

@@ -14,12 +14,14 @@ import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One consumer: settles what was handled, keeps the leases of what is being handled, and claims more when its hands are free.
@@ -97,7 +99,19 @@ final class Runner implements Worker {
         if (pause > 0) {
             return within(pause);
         }
-        return hands.isIdle() ? claim() : within(Long.MAX_VALUE);
+        if (hands.isIdle()) {
+            return claim();
+        }
+        return hands.crowdAlone().map(this::claimBeside).orElseGet(() -> within(Long.MAX_VALUE));
+    }
+
+    /** What is in hand may take a second, which other tenants should not have to wait. */
+    private Next claimBeside(String crowd) {
+        long now = platform.nanoTime();
+        List<Item> items = desk.claimBeside(crowd, spec.concurrency(), spec.lease());
+        leased(items, now);
+        hands.take(items, crowd);
+        return within(Math.max(1, desk.searchesIn()));
     }
 
     private Next claim() {
@@ -114,11 +128,26 @@ final class Runner implements Worker {
             return within(idle.pause(emptyClaims).toNanos());
         }
         emptyClaims = 0;
-        items.forEach(
-                item -> renewals.put((ClaimedItem) item, now + spec.lease().toNanos() / 2));
-        hands.take(items);
+        leased(items, now);
+        hands.take(items, spec.instance() == null ? crowd() : null);
         // others may fill lines, and nobody says so here
         return within(hands.isFull() ? Long.MAX_VALUE : poll.toNanos());
+    }
+
+    private void leased(List<? extends Item> items, long now) {
+        items.forEach(
+                item -> renewals.put((ClaimedItem) item, now + spec.lease().toNanos() / 2));
+    }
+
+    /** The tenant that has more than half of what is in hand. */
+    private @Nullable String crowd() {
+        Map<String, Integer> counts = new HashMap<>();
+        for (ClaimedItem item : renewals.keySet()) {
+            if (counts.merge(item.tenant(), 1, Integer::sum) > renewals.size() / 2) {
+                return item.tenant();
+            }
+        }
+        return null;
     }
 
     /** Claims about as much as is handled until others would miss it. Who found less than he asked for has not been quick. */
@@ -216,7 +245,7 @@ final class Runner implements Worker {
                 .toList();
         if (!due.isEmpty()) {
             desk.extend(due, spec.lease());
-            due.forEach(item -> renewals.put(item, now + spec.lease().toNanos() / 2));
+            leased(due, now);
         }
     }
 

@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An item that is due is claimed soon, whatever other lines hold. */
 @Timeout(120)
@@ -58,9 +60,10 @@ class LinesInTurnTest extends ThreadedScene {
                 .sum();
     }
 
-    @Test
-    void what_comes_into_an_empty_line_does_not_wait_until_a_deep_one_is_worked_off() throws Exception {
-        Fanout<MemoryTransaction> fanout = queueing(Duration.ofMillis(1));
+    @ParameterizedTest(name = "a poll every {0} ms")
+    @ValueSource(ints = {1, 60_000})
+    void what_comes_into_an_empty_line_does_not_wait_until_a_deep_one_is_worked_off(int pollMillis) throws Exception {
+        Fanout<MemoryTransaction> fanout = queueing(Duration.ofMillis(pollMillis));
         Queue queue = fanout.queue(QUEUE);
         queue.register(List.of(wanting("deep", "much"), wanting("quiet", "little")));
         change(fanout, "much", 5_000);

@@ -4,11 +4,15 @@ package dev.fanout.testkit.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
+import dev.fanout.ChildSpec;
+import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.Queue;
 import dev.fanout.Settings;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -18,6 +22,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -115,6 +121,28 @@ class TenantLatencyTest {
         }
     }
 
+    /** The database takes no time: on one thread, a cursor that waited for it would wait for all that is handled meanwhile. */
+    @ParameterizedTest(name = "{0} instances with {1} in flight")
+    @CsvSource({"1, 1", "1, 1000", "100, 1", "10, 100"})
+    void nor_what_anothers_items_take_until_a_consumer_has_handled_them(int instances, int inFlight) {
+        Slow handler = new Slow(0, 10_000);
+        int noise = 1_000;
+        try (Fanout<MemoryTransaction> fanout = start(0, child -> child.queue())) {
+            Queue queue = fanout.queue("search");
+            IntStream.range(0, instances)
+                    .forEach(i -> queue.register(InstanceSpec.of("b", "i" + i).inFlight(inFlight)));
+            queue.register(InstanceSpec.of("a", "only"));
+            queue.consume(ConsumerSpec.of(item -> handler.apply(item.event())));
+            long alone = median(fanout, "a", 1, handler.pause(2));
+
+            append(fanout, "b", "noisy", noise / instances);
+            long beside = median(fanout, "a", 1, handler.pause(2));
+
+            assertThat(before).as("noise that was handled meanwhile").isBetween(TIMES, noise - TIMES);
+            assertThat(beside).as("nanoseconds, %d alone", alone).isLessThanOrEqualTo(2 * alone);
+        }
+    }
+
     /** The same without tenants, and without others, is what it is compared with. */
     @ParameterizedTest(name = "{0} + {1} us each, {2} us to the database, others every {3} us: {4} times as long")
     @CsvSource({
@@ -138,10 +166,14 @@ class TenantLatencyTest {
     }
 
     private Fanout<MemoryTransaction> start(Projection projection, int tripMicros) {
+        return start(tripMicros, child -> child.projection(projection));
+    }
+
+    private Fanout<MemoryTransaction> start(int tripMicros, UnaryOperator<ChildSpec<MemoryTransaction>> kind) {
         trip = micros(tripMicros);
         Fanout<MemoryTransaction> fanout = Fanout.builder(new DistantStore(database.connect(time), time, trip)).stream(
                         "assets", stream -> stream.entities("asset"))
-                .child("search", child -> child.of("assets").projection(projection))
+                .child("search", child -> kind.apply(child.of("assets")))
                 .settings(Settings.defaults().slabRecords(SLAB))
                 .build();
         fanout.start();

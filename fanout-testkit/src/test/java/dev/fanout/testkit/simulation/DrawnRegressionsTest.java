@@ -43,7 +43,7 @@ class DrawnRegressionsTest {
     @Test
     void a_store_that_a_stale_owner_has_emptied_is_filled_again() {
         Simulation.seeded(1421).run();
-        Simulation.seeded(5726).run();
+        Simulation.seeded(12417).run();
     }
 
     @Test

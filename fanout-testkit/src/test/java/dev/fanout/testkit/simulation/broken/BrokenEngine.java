@@ -217,7 +217,7 @@ enum BrokenEngine {
             ""),
 
     EMPTIED_AND_LEFT(
-            5726,
+            12417,
             "nobody knows of a store that a stale owner has emptied",
             "dev.fanout.internal.rebuild.RebuildWorker",
             "lacking = lacking || history.emptied(lease, rebuild);",

@@ -94,10 +94,10 @@ class QuietTenantTest {
         return (double) median(beside) / median(alone);
     }
 
-    /** The ratio is logged and has no bound: a consumer that is busy finds a line that was empty only with its next poll. */
     @Test
-    void items_overtake_what_a_queue_has_to_fan_out_for_another_tenant(TestDatabase database) throws Exception {
-        timesAsLong(database, pool -> {
+    void an_item_hardly_waits_for_what_a_queue_has_to_fan_out_for_another_tenant(TestDatabase database)
+            throws Exception {
+        double times = timesAsLong(database, pool -> {
             Fanout<Connection> fanout = Engines.on(pool)
                     .child("lines", child -> child.of(Engines.STREAM).queue())
                     .instanceFilter("asks", config -> this::work)
@@ -110,6 +110,23 @@ class QuietTenantTest {
             queue.consume(ConsumerSpec.of(item -> note(item.event())).concurrency(2));
             return fanout;
         });
+        assertThat(times).isLessThan(MOST);
+    }
+
+    @Test
+    void an_item_hardly_waits_for_what_a_consumer_has_to_handle_for_another_tenant(TestDatabase database)
+            throws Exception {
+        double times = timesAsLong(database, pool -> {
+            Fanout<Connection> fanout = Engines.on(pool)
+                    .child("lines", child -> child.of(Engines.STREAM).queue())
+                    .build();
+            Queue queue = fanout.queue("lines");
+            queue.register(List.of(InstanceSpec.of("noisy", "a").inFlight(NOISE), InstanceSpec.of("quiet", "a")));
+            fanout.start();
+            queue.consume(ConsumerSpec.of(item -> tell(item.event())).concurrency(2));
+            return fanout;
+        });
+        assertThat(times).isLessThan(MOST);
     }
 
     private Outcome tell(Event event) {
