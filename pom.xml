@@ -349,13 +349,13 @@
             <execution>
               <id>default-testCompile</id>
               <configuration>
-                <!-- the same less NullAway: tests hand in null to see it refused -->
+                <!-- of the bug checker, what finds tests that can't fail: all of it takes four times as long as the compiler -->
                 <compilerArgs combine.self="override">
                   <arg>-Xlint:all,-processing,-classfile</arg>
                   <arg>-Werror</arg>
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepCompilingTestOnlyCode -Xep:NullAway:OFF</arg>
+                  <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode -XepDisableAllChecks -Xep:CheckReturnValue -Xep:MissingFail -Xep:TryFailThrowable -Xep:DeadException -Xep:UnusedMethod</arg>
                 </compilerArgs>
               </configuration>
             </execution>
@@ -434,6 +434,7 @@
             <failOnError>true</failOnError>
             <failOnWarnings>true</failOnWarnings>
             <quiet>true</quiet>
+            <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
             <notimestamp>true</notimestamp>
             <!-- an offline build stays possible -->
             <detectLinks>false</detectLinks>
