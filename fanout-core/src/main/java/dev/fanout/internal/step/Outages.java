@@ -137,7 +137,7 @@ public final class Outages {
         boolean nowUp;
         boolean news;
         synchronized (this) {
-            if (failures.isEmpty() && !warned) {
+            if (failures.isEmpty() && !warned && !storeDown) {
                 return;
             }
             forget(worker);

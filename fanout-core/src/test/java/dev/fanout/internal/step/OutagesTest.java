@@ -166,6 +166,16 @@ class OutagesTest {
         assertThat(warnings(this::failOnce)).isEqualTo(2);
     }
 
+    @Test
+    void an_outage_that_was_not_warned_of_ends_though_its_worker_has_ended() {
+        failOnce();
+        outages.failed("child/a/0", outages.over(), down());
+        outages.ended("child/a/0");
+        outages.succeeded("lane/0");
+
+        assertThat(heard).containsExactly("unavailable", "available", "unavailable", "available");
+    }
+
     private void failOnce() {
         outages.failed("lane/0", outages.over(), down());
         outages.succeeded("lane/0");
