@@ -297,6 +297,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         // after it can be found: it must not miss a change
         cursors.put(lease.resource(), worker);
         worker.trust(listening);
+        if (!listening) {
+            // it may stand behind records in memory that a crash has undone: what it reads MUST NOT be joined to those
+            worker.doubt();
+        }
         slabs.add(worker);
         return activity;
     }
