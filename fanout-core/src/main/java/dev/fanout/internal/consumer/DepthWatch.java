@@ -12,10 +12,10 @@ import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Store;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tells the listener how many items wait for instances, where that has changed, and which instances have dead ones: for the lines that
- * this process took from, and for some of those that were filled. Counting costs, so it counts a few lines a second, and none further
+ * this process took from, and for those that it filled. Counting costs, so it counts a few lines a second, and none further
  * than is worth knowing.
  */
 final class DepthWatch {
@@ -46,18 +46,19 @@ final class DepthWatch {
     private final Queues queues;
     private final FanoutListener listener;
     private final Activity activity;
+    private final LinePages pages;
     private final Map<Long, Integer> told = new HashMap<>();
     private final Set<Long> mourned = ConcurrentHashMap.newKeySet();
     private final Map<Long, Line> touched = new LinkedHashMap<>();
-    private boolean filled;
+
     private boolean idle = true;
-    private long after;
 
     DepthWatch(String queue, Store<?> store, FanoutListener listener, Outages outages) {
         this.queue = queue;
         this.claims = store.claims();
         this.queues = store.queues();
         this.listener = listener;
+        this.pages = new LinePages(queue, claims, LINES);
         this.activity = new Activity(store.platform(), new Counting(), outages);
     }
 
@@ -81,9 +82,7 @@ final class DepthWatch {
 
     /** Notes that something was put into lines. */
     void filled() {
-        synchronized (this) {
-            filled = true;
-        }
+        pages.filled();
         wake();
     }
 
@@ -103,7 +102,17 @@ final class DepthWatch {
 
         @Override
         public Next step() {
-            return count(next());
+            if (fallsIdle()) {
+                return Next.ON_SIGNAL;
+            }
+            List<Line> lines = next();
+            try {
+                count(lines);
+            } catch (RuntimeException uncounted) {
+                lines.forEach(DepthWatch.this::touched);
+                throw uncounted;
+            }
+            return Next.after(PACE);
         }
 
         @Override
@@ -112,9 +121,14 @@ final class DepthWatch {
         }
     }
 
-    private Next count(List<Line> lines) {
+    private synchronized boolean fallsIdle() {
+        idle = touched.isEmpty() && !pages.hasMore();
+        return idle;
+    }
+
+    private void count(List<Line> lines) {
         if (lines.isEmpty()) {
-            return Next.ON_SIGNAL;
+            return;
         }
         List<Long> numbers = lines.stream().map(Line::no).toList();
         Map<Long, Dead> dead = claims.dead(numbers, 1).stream()
@@ -128,7 +142,6 @@ final class DepthWatch {
                 listener.depth(queue, line.tenant(), line.id(), depth);
             }
         }
-        return Next.after(PACE);
     }
 
     /** Once for an instance, however many of its items die, until none is dead any more. */
@@ -148,23 +161,14 @@ final class DepthWatch {
     }
 
     private List<Line> next() {
-        boolean search;
-        List<Line> lines = new ArrayList<>();
+        Set<Line> lines = new LinkedHashSet<>(pages.hasMore() ? pages.next() : List.of());
         synchronized (this) {
             Iterator<Line> all = touched.values().iterator();
-            while (all.hasNext() && lines.size() < LINES) {
+            for (int i = 0; i < LINES && all.hasNext(); i++) {
                 lines.add(all.next());
                 all.remove();
             }
-            search = filled;
-            filled = false;
-            idle = lines.isEmpty() && !search;
         }
-        if (search) {
-            List<Line> found = claims.lines(queue, after, LINES);
-            after = found.size() < LINES ? 0 : found.get(found.size() - 1).no();
-            found.stream().filter(line -> !lines.contains(line)).forEach(lines::add);
-        }
-        return lines;
+        return List.copyOf(lines);
     }
 }

@@ -131,7 +131,9 @@ public final class Desk {
     /** Claims items of any tenant but one, whether or not it is their lines' turn. */
     List<Item> claimBeside(String tenant, int most, Duration lease) {
         search.ifFilled();
-        return claim(rota.beside(tenant), most, Look.PLAIN, lease);
+        List<Line> lines = rota.beside(tenant);
+        List<Item> items = claim(lines, most, Look.PLAIN, lease);
+        return items.isEmpty() ? claim(lines.stream().limit(Rota.ODD).toList(), most, Look.ODD, lease) : items;
     }
 
     /** In how many nanoseconds a claim may find what has been put into lines already. */

@@ -157,6 +157,6 @@ final class Hands {
 
     /** Returns the crowd, if it is all that waits. */
     synchronized Optional<String> crowdAlone() {
-        return overtaking.isEmpty() ? Optional.ofNullable(crowd) : Optional.empty();
+        return overtaking.isEmpty() && !waiting.isEmpty() ? Optional.ofNullable(crowd) : Optional.empty();
     }
 }

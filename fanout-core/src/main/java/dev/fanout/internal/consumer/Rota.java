@@ -35,7 +35,7 @@ final class Rota {
     }
 
     /** How many odd lines are looked at in one call, each by several statements. */
-    private static final int ODD = 16;
+    static final int ODD = 16;
 
     /** That takes some milliseconds if none of them has anything to give. */
     private static final int MANY = 1_000;

@@ -90,8 +90,9 @@ final class Runner implements Worker {
     @Override
     public Next step() {
         unsettled.addAll(hands.handled());
+        boolean reached = !unsettled.isEmpty();
         settle();
-        renew();
+        reached |= renew();
         if (stopping) {
             return giveBack();
         }
@@ -99,15 +100,19 @@ final class Runner implements Worker {
         if (pause > 0) {
             return within(pause);
         }
-        if (hands.isIdle()) {
-            return claim();
-        }
-        return hands.crowdAlone().map(this::claimBeside).orElseGet(() -> within(Long.MAX_VALUE));
+        boolean claims = hands.isIdle();
+        Next next = claims ? claim() : within(Long.MAX_VALUE);
+        Next beside = hands.crowdAlone().map(this::claimBeside).orElse(Next.ON_SIGNAL);
+        // a step that need not have reached the store ends no outage
+        return new Next(next.orSooner(beside).nanos(), !reached && !claims);
     }
 
-    /** What is in hand may take a second, which other tenants should not have to wait. */
+    /** What is in hand may take a second, which other tenants should not have to wait. Nor should it take much longer for their sake. */
     private Next claimBeside(String crowd) {
         long now = platform.nanoTime();
+        if (now - claimedAt > LONG.toNanos()) {
+            return Next.ON_SIGNAL;
+        }
         List<Item> items = desk.claimBeside(crowd, spec.concurrency(), spec.lease());
         leased(items, now);
         hands.take(items, crowd);
@@ -236,8 +241,8 @@ final class Runner implements Worker {
                 : new Fate(Fate.Kind.LATER, trouble.pause(one.item().attempt()), cause);
     }
 
-    /** Keeps what is being handled for longer. */
-    private void renew() {
+    /** Keeps what is being handled for longer; returns whether it had to. */
+    private boolean renew() {
         long now = platform.nanoTime();
         List<ClaimedItem> due = renewals.entrySet().stream()
                 .filter(entry -> entry.getValue() <= now)
@@ -247,6 +252,7 @@ final class Runner implements Worker {
             desk.extend(due, spec.lease());
             leased(due, now);
         }
+        return !due.isEmpty();
     }
 
     private Next giveBack() {

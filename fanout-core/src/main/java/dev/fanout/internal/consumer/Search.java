@@ -6,7 +6,6 @@ import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Finds the lines of a queue in which something waits, and tells the {@link Rota}. Safe for use by many threads.
@@ -22,20 +21,17 @@ final class Search {
     /** For how many times as long as a search for filled lines took the next one waits. */
     private static final int REST = 4;
 
-    private final String queue;
-    private final Claims claims;
     private final Rota rota;
     private final Platform platform;
-    private final Pages forAll = new Pages();
-    private final Pages forFilled = new Pages();
-    private final AtomicBoolean filled = new AtomicBoolean();
+    private final LinePages forAll;
+    private final LinePages forFilled;
 
     private volatile long searchedAt;
     private volatile long restsUntil;
 
     Search(String queue, Claims claims, Rota rota, Platform platform) {
-        this.queue = queue;
-        this.claims = claims;
+        this.forAll = new LinePages(queue, claims, PAGE);
+        this.forFilled = new LinePages(queue, claims, PAGE);
         this.rota = rota;
         this.platform = platform;
         this.searchedAt = platform.nanoTime();
@@ -47,18 +43,20 @@ final class Search {
     }
 
     void now() {
-        rota.found(forAll.next());
+        boolean isMidway = forAll.hasMore();
+        List<Line> found = forAll.next();
+        rota.found(found.isEmpty() && isMidway ? forAll.next() : found);
         searchedAt = platform.nanoTime();
     }
 
     /** Notes that something was put into lines. */
     void filled() {
-        filled.set(true);
+        forFilled.filled();
     }
 
     /** Searches if lines were filled, unless it has just done so. */
     void ifFilled() {
-        if (dueIn() == 0 && filled.getAndSet(false)) {
+        if (dueIn() == 0) {
             long begun = platform.nanoTime();
             rota.filled(forFilled.next());
             long done = platform.nanoTime();
@@ -68,21 +66,6 @@ final class Search {
 
     /** In how many nanoseconds {@link #ifFilled()} will search; {@link Long#MAX_VALUE} if it has no reason to. */
     long dueIn() {
-        return filled.get() ? Math.max(0, restsUntil - platform.nanoTime()) : Long.MAX_VALUE;
-    }
-
-    /** Goes round the lines. */
-    private final class Pages {
-
-        private volatile long after;
-
-        List<Line> next() {
-            List<Line> found = claims.lines(queue, after, PAGE);
-            if (found.isEmpty() && after > 0) {
-                found = claims.lines(queue, 0, PAGE);
-            }
-            after = found.size() < PAGE ? 0 : found.get(found.size() - 1).no();
-            return found;
-        }
+        return forFilled.hasMore() ? Math.max(0, restsUntil - platform.nanoTime()) : Long.MAX_VALUE;
     }
 }

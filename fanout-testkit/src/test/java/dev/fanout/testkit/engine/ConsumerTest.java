@@ -30,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -336,6 +337,15 @@ class ConsumerTest extends ThreadedScene {
         await().atMost(LONG).until(() -> depths.getOrDefault("x", 0) == 1);
         queue.acknowledge(queue.claim(1, LEASE));
         await().atMost(LONG).until(() -> depths.get("x") == 0);
+    }
+
+    @Test
+    void the_listener_is_told_of_more_lines_than_are_counted_at_once() throws Exception {
+        queue.register(
+                IntStream.range(0, 150).mapToObj(i -> InstanceSpec.of("i" + i)).toList());
+        assertThat(queue.claim(1, LEASE)).isEmpty();
+        change("a");
+        await().atMost(LONG).until(() -> depths.size() == 150);
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
+import dev.fanout.InstanceSpec.Policy;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Queue;
@@ -122,16 +123,16 @@ class TenantLatencyTest {
     }
 
     /** The database takes no time: on one thread, a cursor that waited for it would wait for all that is handled meanwhile. */
-    @ParameterizedTest(name = "{0} instances with {1} in flight")
-    @CsvSource({"1, 1", "1, 1000", "100, 1", "10, 100"})
-    void nor_what_anothers_items_take_until_a_consumer_has_handled_them(int instances, int inFlight) {
+    @ParameterizedTest(name = "{2}, beside {0} instances with {1} in flight")
+    @CsvSource({"1, 1, FIFO", "1, 1000, FIFO", "10, 100, FIFO", "10, 100, LIFO", "1000, 1, FIFO"})
+    void nor_what_anothers_items_take_until_a_consumer_has_handled_them(int instances, int inFlight, Policy policy) {
         Slow handler = new Slow(0, 10_000);
-        int noise = 1_000;
+        int noise = 2_000;
         try (Fanout<MemoryTransaction> fanout = start(0, child -> child.queue())) {
             Queue queue = fanout.queue("search");
             IntStream.range(0, instances)
                     .forEach(i -> queue.register(InstanceSpec.of("b", "i" + i).inFlight(inFlight)));
-            queue.register(InstanceSpec.of("a", "only"));
+            queue.register(InstanceSpec.of("a", "only").policy(policy));
             queue.consume(ConsumerSpec.of(item -> handler.apply(item.event())));
             long alone = median(fanout, "a", 1, handler.pause(2));
 

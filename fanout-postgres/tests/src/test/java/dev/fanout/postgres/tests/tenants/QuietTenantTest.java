@@ -48,7 +48,7 @@ class QuietTenantTest {
     private static final int MOST = Integer.getInteger("fanout.times", 3);
 
     /** What the projection takes for an event: a short call of another service. With less, a busy machine takes part in the figure. */
-    private static final int MILLIS = Integer.getInteger("fanout.effect", 10);
+    private static final int MILLIS = Integer.getInteger("fanout.effect", 30);
 
     private static final long EFFECT = TimeUnit.MILLISECONDS.toNanos(MILLIS);
 
