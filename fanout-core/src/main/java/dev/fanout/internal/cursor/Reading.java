@@ -120,17 +120,25 @@ final class Reading {
         if (!delay.isZero()) {
             return due(position, limit, bytes);
         }
-        return new Log.Slab(
-                slabs.read(
-                        partition,
-                        position,
-                        limit,
-                        () -> stored(position, limit, bytes).records()),
-                Optional.empty());
+        List<LogRecord> records = slabs.read(
+                partition, position, limit, () -> stored(position, limit, bytes).records());
+        return new Log.Slab(within(bytes, records), Optional.empty());
+    }
+
+    /** Memory joins what it has, whatever it weighs. The first record comes in any case, as it does from the log. */
+    private static List<LogRecord> within(int bytes, List<LogRecord> records) {
+        long sum = 0;
+        for (int i = 0; i < records.size(); i++) {
+            sum += records.get(i).size();
+            if (sum > bytes && i > 0) {
+                return records.subList(0, i);
+            }
+        }
+        return records;
     }
 
     private Log.Slab due(long position, int limit, int bytes) {
-        List<LogRecord> known = slabs.known(partition, position, limit);
+        List<LogRecord> known = within(bytes, slabs.known(partition, position, limit));
         if (known.isEmpty()) {
             return slabs.readDue(partition, position, limit, delay, () -> stored(position, limit, bytes));
         }
