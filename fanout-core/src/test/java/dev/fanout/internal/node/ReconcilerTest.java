@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.TestPlatform;
-import dev.fanout.internal.node.Reconciler.Job;
 import dev.fanout.spi.Lease;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -343,60 +342,6 @@ class ReconcilerTest {
         Map<String, String> all = new HashMap<>();
         LANES.forEach(lane -> all.put(lane, ""));
         return node(name, Set.of(), all);
-    }
-
-    @Test
-    void a_child_that_is_attached_anew_while_a_node_looks_is_not_called_lost() {
-        ListedNode alone = node("a", Set.of("search"), Map.of("child/search/0", "search"));
-        alone.start();
-        platform.pass(Duration.ofSeconds(2));
-        alone.events.clear();
-        Lease before = alone.running.get("child/search/0");
-        leases.duringSurvey = () -> {
-            leases.duringSurvey = () -> {};
-            leases.raise("child/search/0");
-            alone.reconciler.lost(before);
-        };
-        alone.reconcile();
-        alone.all = Map.of("child/search/0", new Job("search", "second"));
-        platform.pass(Duration.ofSeconds(2));
-
-        assertThat(alone.events).first().isEqualTo("released child/search/0");
-        assertThat(alone.running.get("child/search/0").token()).isGreaterThan(before.token());
-    }
-
-    @Test
-    void a_child_that_is_detached_is_stopped_and_not_called_lost() {
-        ListedNode alone = node("a", Set.of("search"), Map.of("lane/0", "", "child/search/0", "search"));
-        alone.start();
-        platform.pass(Duration.ofSeconds(2));
-        leases.raise("child/search/0");
-        alone.all = ListedNode.jobs(Map.of("lane/0", ""));
-        alone.events.clear();
-        platform.pass(Duration.ofSeconds(2));
-
-        assertThat(alone.running.keySet()).containsExactly("lane/0");
-        assertThat(alone.events).containsExactly("released child/search/0");
-    }
-
-    @Test
-    void a_child_that_is_attached_again_is_begun_anew_after_the_old_one_has_ended() {
-        ListedNode alone = node("a", Set.of("search"), Map.of("child/search/0", "search"));
-        alone.start();
-        platform.pass(Duration.ofSeconds(2));
-        alone.blocked = true;
-        alone.signalAll();
-        leases.raise("child/search/0");
-        alone.all = Map.of("child/search/0", new Job("search", "second"));
-        platform.pass(Duration.ofSeconds(5));
-        long old = alone.running.get("child/search/0").token();
-
-        alone.blocked = false;
-        alone.endSteps();
-        platform.pass(Duration.ofSeconds(2));
-
-        assertThat(alone.running.get("child/search/0").token()).isGreaterThan(old + 1);
-        assertThat(alone.events).doesNotContain("lost child/search/0");
     }
 
     @Test

@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -97,36 +98,30 @@ class QuietTenantTest {
     @Test
     void an_item_hardly_waits_for_what_a_queue_has_to_fan_out_for_another_tenant(TestDatabase database)
             throws Exception {
-        double times = timesAsLong(database, pool -> {
-            Fanout<Connection> fanout = Engines.on(pool)
-                    .child("lines", child -> child.of(Engines.STREAM).queue())
-                    .instanceFilter("asks", config -> this::work)
-                    .build();
-            Queue queue = fanout.queue("lines");
-            queue.register(List.of(
-                    InstanceSpec.of("noisy", "a").inFlight(NOISE).filter("asks"),
-                    InstanceSpec.of("quiet", "a").filter("asks")));
-            fanout.start();
-            queue.consume(ConsumerSpec.of(item -> note(item.event())).concurrency(2));
-            return fanout;
-        });
+        double times =
+                timesAsLong(database, pool -> consumed(pool, one -> one.filter("asks"), item -> note(item.event())));
         assertThat(times).isLessThan(MOST);
     }
 
     @Test
     void an_item_hardly_waits_for_what_a_consumer_has_to_handle_for_another_tenant(TestDatabase database)
             throws Exception {
-        double times = timesAsLong(database, pool -> {
-            Fanout<Connection> fanout = Engines.on(pool)
-                    .child("lines", child -> child.of(Engines.STREAM).queue())
-                    .build();
-            Queue queue = fanout.queue("lines");
-            queue.register(List.of(InstanceSpec.of("noisy", "a").inFlight(NOISE), InstanceSpec.of("quiet", "a")));
-            fanout.start();
-            queue.consume(ConsumerSpec.of(item -> tell(item.event())).concurrency(2));
-            return fanout;
-        });
+        double times = timesAsLong(database, pool -> consumed(pool, one -> one, item -> tell(item.event())));
         assertThat(times).isLessThan(MOST);
+    }
+
+    private Fanout<Connection> consumed(
+            DataSource pool, UnaryOperator<InstanceSpec> kind, ConsumerSpec.Handler handler) {
+        Fanout<Connection> fanout = Engines.on(pool)
+                .child("lines", child -> child.of(Engines.STREAM).queue())
+                .instanceFilter("asks", config -> this::work)
+                .build();
+        Queue queue = fanout.queue("lines");
+        queue.register(List.of(
+                kind.apply(InstanceSpec.of("noisy", "a").inFlight(NOISE)), kind.apply(InstanceSpec.of("quiet", "a"))));
+        fanout.start();
+        queue.consume(ConsumerSpec.of(handler).concurrency(2));
+        return fanout;
     }
 
     private Outcome tell(Event event) {
