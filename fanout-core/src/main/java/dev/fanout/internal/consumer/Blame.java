@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
-import dev.fanout.spi.Claims.Claim;
+import dev.fanout.Settings;
+import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Platform;
-import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -19,41 +20,74 @@ final class Blame {
     /** More items than fail side by side in any outage that one consumer sees. */
     private static final int REMEMBERED = 10_000;
 
-    private final Platform platform;
-    private final Duration undecidedFor;
-    private final Map<Long, Long> failedAt = new LinkedHashMap<>();
-    private final Set<Long> failing = new HashSet<>();
-    private long successes;
-    private long lastSuccess;
+    /** So many instances of a tenant, or tenants, may fail for reasons of their own. */
+    private static final int FEW = 8;
 
-    Blame(Platform platform, Duration undecidedFor) {
+    private final Platform platform;
+    private final long undecidedFor;
+    /** An item that has not failed again for so long was settled by somebody else. */
+    private final long stale;
+
+    private final Map<Long, Failure> failures = new LinkedHashMap<>();
+    /** Those since the last success that nobody was blamed for. */
+    private final Map<Long, Failure> undecided = new HashMap<>();
+
+    /** The lines that have failed since, or were tried during a pause, by tenant. */
+    private final Map<String, Set<Long>> tried = new HashMap<>();
+
+    private long successes;
+
+    private record Failure(long successes, long aloneSince, long at) {}
+
+    Blame(Platform platform, Settings settings) {
         this.platform = platform;
-        this.undecidedFor = undecidedFor;
-        this.lastSuccess = platform.nanoTime();
+        this.undecidedFor = settings.undecidedFor().toNanos();
+        this.stale = settings.undecidedFor()
+                .plus(settings.retryBackoffCap().multipliedBy(2))
+                .toNanos();
     }
 
-    void succeeded(int items) {
-        if (items > 0) {
-            successes += items;
-            lastSuccess = platform.nanoTime();
-            failing.clear();
-        }
+    void succeeded() {
+        successes++;
+        undecided.clear();
+        tried.clear();
     }
 
     /** Notes a failure; returns whether it counts against the item. */
-    boolean failed(Claim item) {
-        Long before = failedAt.remove(item.no());
-        failedAt.put(item.no(), successes);
-        if (failedAt.size() > REMEMBERED) {
-            failedAt.remove(failedAt.keySet().iterator().next());
+    boolean failed(ClaimedItem item) {
+        long now = platform.nanoTime();
+        long no = item.claim().no();
+        Failure before = failures.remove(no);
+        boolean othersSucceeded = before != null && successes > before.successes();
+        undecided.remove(no);
+        long since = before == null || othersSucceeded || !undecided.isEmpty() ? now : before.aloneSince();
+        Failure failure = new Failure(successes, since, now);
+        failures.put(no, failure);
+        if (failures.size() > REMEMBERED) {
+            failures.remove(failures.keySet().iterator().next());
         }
-        failing.add(item.no());
-        boolean alone = failing.size() == 1 && platform.nanoTime() - lastSuccess > undecidedFor.toNanos();
-        return alone || (before != null && successes > before);
+        undecided.values().removeIf(other -> now - other.at() > stale);
+        boolean counts = othersSucceeded || now - since > undecidedFor;
+        if (!counts) {
+            undecided.put(no, failure);
+            tried(item.line());
+        }
+        return counts;
     }
 
     /** Whether several fail and nothing succeeds. */
     boolean isOutage() {
-        return failing.size() > 1;
+        return undecided.size() > 1;
+    }
+
+    /** Notes a line that is not worth another attempt during a pause, unless something succeeds. */
+    void tried(Line line) {
+        tried.computeIfAbsent(line.tenant(), any -> new HashSet<>()).add(line.no());
+    }
+
+    /** Whether an outage is not known to reach a line. Of many instances or tenants, a few that fail speak for the others. */
+    boolean isSpared(Line line) {
+        Set<Long> ofTenant = tried.getOrDefault(line.tenant(), Set.of());
+        return tried.size() <= FEW && ofTenant.size() <= FEW && !ofTenant.contains(line.no());
     }
 }

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -68,12 +69,7 @@ public final class Desk {
      * @return the items
      */
     public List<Item> claim(int most, Duration lease) {
-        boolean overdue = search.isOlderThan(settings.pollInterval());
-        if (overdue) {
-            search.now();
-        } else {
-            search.ifFilled();
-        }
+        boolean overdue = search.ifDue(settings.pollInterval());
         List<Item> items = inTurn(most, lease);
         if (!items.isEmpty()) {
             return items;
@@ -128,10 +124,10 @@ public final class Desk {
         return items(lines, got);
     }
 
-    /** Claims items of any tenant but one, whether or not it is their lines' turn. */
-    List<Item> claimBeside(String tenant, int most, Duration lease) {
-        search.ifFilled();
-        List<Line> lines = rota.beside(tenant);
+    /** Claims items of some lines, whether or not it is their turn. */
+    List<Item> claimOutOfTurn(Predicate<Line> wanted, int most, Duration lease) {
+        search.ifDue(settings.pollInterval());
+        List<Line> lines = rota.outOfTurn(wanted);
         List<Item> items = claim(lines, most, Look.PLAIN, lease);
         return items.isEmpty() ? claim(lines.stream().limit(Rota.ODD).toList(), most, Look.ODD, lease) : items;
     }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,12 +23,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Where most items are of one tenant, the <em>crowd</em>, those of others overtake them: they have every second turn, and wait for one
  * item of the crowd, not for all of an entity.
+ *
+ * <p>Nothing is begun whose lease may be over: another consumer may have handled it, and what follows it. And nothing is kept waiting
+ * for hands that are all in long calls, since other consumers may be idle.
  */
 final class Hands {
+
+    private static final long LONG_CALL = Duration.ofSeconds(1).toNanos();
 
     private final Platform platform;
     private final Handler handler;
     private final int concurrency;
+    private final Predicate<Item> isOwn;
     private final Runnable done;
     private final Deque<List<ClaimedItem>> waiting = new ArrayDeque<>();
     private final Deque<List<ClaimedItem>> overtaking = new ArrayDeque<>();
@@ -36,16 +43,19 @@ final class Hands {
     private boolean ending;
     private @Nullable String crowd;
     private boolean overtook;
+    private long lastBegun;
+    private boolean lastWasLong;
 
     /** An item and what the handler said of it. */
     record Handled(ClaimedItem item, Outcome outcome) {}
 
     private record Chain(long line, long entity) {}
 
-    Hands(Platform platform, Handler handler, int concurrency, Runnable done) {
+    Hands(Platform platform, Handler handler, int concurrency, Predicate<Item> isOwn, Runnable done) {
         this.platform = platform;
         this.handler = handler;
         this.concurrency = concurrency;
+        this.isOwn = isOwn;
         this.done = done;
     }
 
@@ -63,6 +73,7 @@ final class Hands {
             chains.values().forEach(chain -> (crowd == null || isOfCrowd(chain) ? waiting : overtaking).add(chain));
             more = Math.min(concurrency - working, waiting.size() + overtaking.size());
             working += more;
+            lastBegun = more > 0 ? platform.nanoTime() : lastBegun;
         }
         for (int i = 0; i < more; i++) {
             platform.execute(this::work);
@@ -76,6 +87,9 @@ final class Hands {
     private void work() {
         for (List<ClaimedItem> chain = next(); !chain.isEmpty(); chain = next()) {
             handle(chain);
+        }
+        if (isSlow()) {
+            done.run(); // nothing is claimed before a hand is free
         }
     }
 
@@ -96,7 +110,7 @@ final class Hands {
                 break;
             }
             ClaimedItem item = chain.get(i);
-            Outcome outcome = stopped || isEnding() ? Outcome.retry(Duration.ZERO) : handle(item);
+            Outcome outcome = stopped || !begins(item) ? Outcome.retry(Duration.ZERO) : handle(item);
             stopped |= !outcome.acknowledged();
             synchronized (this) {
                 handled.add(new Handled(item, outcome));
@@ -115,11 +129,18 @@ final class Hands {
     }
 
     private Outcome handle(ClaimedItem item) {
+        long begun = platform.nanoTime();
         try {
             return Objects.requireNonNull(handler.handle(item), "the handler returned null");
         } catch (Throwable failure) {
             // an error is an answer, too: whatever it is, the consumer goes on
             return Outcome.failed(failure);
+        } finally {
+            // the thread is the engine's, which ends by other means
+            Thread.interrupted();
+            synchronized (this) {
+                lastWasLong = platform.nanoTime() - begun >= LONG_CALL;
+            }
         }
     }
 
@@ -130,19 +151,40 @@ final class Hands {
         return all;
     }
 
-    private synchronized boolean isEnding() {
-        return ending;
+    private synchronized boolean begins(ClaimedItem item) {
+        lastBegun = platform.nanoTime();
+        return !ending && isOwn.test(item);
     }
 
-    /** Begins with nothing more, and takes back what nobody has begun with. */
-    synchronized List<ClaimedItem> end() {
+    /** Begins with nothing more. */
+    synchronized void end() {
         ending = true;
-        List<ClaimedItem> items = Stream.concat(waiting.stream(), overtaking.stream())
+    }
+
+    /** Answers for what nobody has begun with that it is to come again. */
+    synchronized void giveBack() {
+        Stream.concat(waiting.stream(), overtaking.stream())
                 .flatMap(List::stream)
-                .toList();
+                .forEach(item -> handled.add(new Handled(item, Outcome.retry(Duration.ZERO))));
         waiting.clear();
         overtaking.clear();
-        return items;
+    }
+
+    /** In how many nanoseconds what waits has waited too long, if no call begins; {@link Long#MAX_VALUE} if nothing waits. */
+    synchronized long stallsIn() {
+        return isIdle() ? Long.MAX_VALUE : lastBegun + LONG_CALL - platform.nanoTime();
+    }
+
+    /** How many of so many items are worth claiming now. */
+    synchronized int room(int wanted) {
+        if (!isIdle()) {
+            return 0;
+        }
+        return isSlow() ? concurrency - working : wanted;
+    }
+
+    private synchronized boolean isSlow() {
+        return lastWasLong || (isFull() && platform.nanoTime() - lastBegun >= LONG_CALL);
     }
 
     /** Returns whether nobody would handle more of what there is at once. */
@@ -150,8 +192,7 @@ final class Hands {
         return working == concurrency;
     }
 
-    /** Returns whether a hand is free, or soon will be. */
-    synchronized boolean isIdle() {
+    private boolean isIdle() {
         return waiting.isEmpty() && overtaking.isEmpty();
     }
 

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Whose turn it is: the lines of a queue in which something may wait, as far as this process knows. It only spares claims the lines in
@@ -59,12 +60,9 @@ final class Rota {
         return take(how == Look.PLAIN ? plain : odd, MANY);
     }
 
-    /** Returns lines of other tenants that are worth asking out of turn. They keep their turns. */
-    synchronized List<Line> beside(String tenant) {
-        List<Line> others = lately.values().stream()
-                .filter(line -> !line.tenant().equals(tenant))
-                .limit(MANY)
-                .toList();
+    /** Returns those of some lines that are worth asking out of turn. They keep their turns. */
+    synchronized List<Line> outOfTurn(Predicate<Line> wanted) {
+        List<Line> others = lately.values().stream().filter(wanted).limit(MANY).toList();
         lately.clear();
         return others;
     }

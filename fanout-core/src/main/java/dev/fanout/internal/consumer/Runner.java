@@ -4,6 +4,7 @@ package dev.fanout.internal.consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.Item;
+import dev.fanout.Queue.Settled;
 import dev.fanout.Settings;
 import dev.fanout.internal.consumer.Hands.Handled;
 import dev.fanout.internal.step.Backoff;
@@ -14,14 +15,12 @@ import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One consumer: settles what was handled, keeps the leases of what is being handled, and claims more when its hands are free.
@@ -51,8 +50,7 @@ final class Runner implements Worker {
     private final Backoff trouble;
     private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
     private final List<Handled> unsettled = new ArrayList<>();
-    /** What is in hand, and when its lease is to be renewed. */
-    private final IdentityHashMap<ClaimedItem, Long> renewals = new IdentityHashMap<>();
+    private final InHand inHand;
 
     private volatile boolean stopping;
     private int reach;
@@ -67,8 +65,9 @@ final class Runner implements Worker {
         this.desk = desk;
         this.spec = spec;
         this.platform = platform;
-        this.hands = new Hands(platform, spec.handler(), spec.concurrency(), signal);
-        this.blame = new Blame(platform, settings.undecidedFor());
+        this.inHand = new InHand(platform, spec.lease());
+        this.hands = new Hands(platform, spec.handler(), spec.concurrency(), inHand::isOwn, signal);
+        this.blame = new Blame(platform, settings);
         this.poll = settings.pollInterval();
         this.idle = new Backoff(platform, Duration.ofMillis(10), poll);
         this.trouble = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
@@ -84,27 +83,47 @@ final class Runner implements Worker {
     /** Completed when nothing is in hand any more. */
     CompletableFuture<Boolean> stop() {
         stopping = true;
+        hands.end();
         return stopped;
     }
 
     @Override
     public Next step() {
+        if (stopping || hands.stallsIn() <= 0) {
+            hands.giveBack();
+        }
         unsettled.addAll(hands.handled());
         boolean reached = !unsettled.isEmpty();
         settle();
         reached |= renew();
         if (stopping) {
-            return giveBack();
+            if (inHand.isEmpty()) {
+                stopped.complete(true);
+            }
+            return within(Long.MAX_VALUE);
         }
         long pause = pausedUntil - platform.nanoTime();
         if (pause > 0) {
-            return within(pause);
+            return new Next(claimSpared().orSooner(within(pause)).nanos(), !reached);
         }
-        boolean claims = hands.isIdle();
+        boolean claims = hands.room(reach) > 0;
         Next next = claims ? claim() : within(Long.MAX_VALUE);
         Next beside = hands.crowdAlone().map(this::claimBeside).orElse(Next.ON_SIGNAL);
         // a step that need not have reached the store ends no outage
         return new Next(next.orSooner(beside).nanos(), !reached && !claims);
+    }
+
+    /** What looks like an outage may be that of one instance or tenant, which others should not have to wait for. */
+    private Next claimSpared() {
+        if (spec.instance() != null || hands.isFull()) {
+            return within(poll.toNanos());
+        }
+        long now = platform.nanoTime();
+        List<Item> items = desk.claimOutOfTurn(blame::isSpared, 1, spec.lease());
+        items.forEach(item -> blame.tried(((ClaimedItem) item).line()));
+        inHand.leased(items, now);
+        hands.take(items, null);
+        return within(Math.min(poll.toNanos(), desk.searchesIn()));
     }
 
     /** What is in hand may take a second, which other tenants should not have to wait. Nor should it take much longer for their sake. */
@@ -113,18 +132,19 @@ final class Runner implements Worker {
         if (now - claimedAt > LONG.toNanos()) {
             return Next.ON_SIGNAL;
         }
-        List<Item> items = desk.claimBeside(crowd, spec.concurrency(), spec.lease());
-        leased(items, now);
+        List<Item> items = desk.claimOutOfTurn(line -> !line.tenant().equals(crowd), spec.concurrency(), spec.lease());
+        inHand.leased(items, now);
         hands.take(items, crowd);
-        return within(Math.max(1, desk.searchesIn()));
+        return within(desk.searchesIn());
     }
 
     private Next claim() {
         long now = platform.nanoTime();
         adjust(now - claimedAt);
+        int most = Math.max(1, hands.room(reach));
         List<Item> items = spec.instance() == null || spec.tenant() == null
-                ? desk.claim(reach, spec.lease())
-                : desk.claim(spec.tenant(), spec.instance(), reach, spec.lease());
+                ? desk.claim(most, spec.lease())
+                : desk.claim(spec.tenant(), spec.instance(), most, spec.lease());
         claimedAt = now;
         gotAll = items.size() >= reach;
         if (items.isEmpty()) {
@@ -133,26 +153,10 @@ final class Runner implements Worker {
             return within(idle.pause(emptyClaims).toNanos());
         }
         emptyClaims = 0;
-        leased(items, now);
-        hands.take(items, spec.instance() == null ? crowd() : null);
+        inHand.leased(items, now);
+        hands.take(items, spec.instance() == null ? inHand.crowd() : null);
         // others may fill lines, and nobody says so here
         return within(hands.isFull() ? Long.MAX_VALUE : poll.toNanos());
-    }
-
-    private void leased(List<? extends Item> items, long now) {
-        items.forEach(
-                item -> renewals.put((ClaimedItem) item, now + spec.lease().toNanos() / 2));
-    }
-
-    /** The tenant that has more than half of what is in hand. */
-    private @Nullable String crowd() {
-        Map<String, Integer> counts = new HashMap<>();
-        for (ClaimedItem item : renewals.keySet()) {
-            if (counts.merge(item.tenant(), 1, Integer::sum) > renewals.size() / 2) {
-                return item.tenant();
-            }
-        }
-        return null;
     }
 
     /** Claims about as much as is handled until others would miss it. Who found less than he asked for has not been quick. */
@@ -164,12 +168,9 @@ final class Runner implements Worker {
         }
     }
 
-    /** After so many nanoseconds, or when a lease has to be renewed. */
+    /** After so many nanoseconds, or when a lease has to be renewed, or something to be given back. */
     private Next within(long nanos) {
-        long now = platform.nanoTime();
-        long next = renewals.values().stream()
-                .mapToLong(renewal -> Math.max(1, renewal - now))
-                .reduce(nanos, Math::min);
+        long next = Math.max(1, Math.min(nanos, Math.min(inHand.renewsIn(), hands.stallsIn())));
         return next == Long.MAX_VALUE ? Next.ON_SIGNAL : Next.after(Duration.ofNanos(next));
     }
 
@@ -180,7 +181,8 @@ final class Runner implements Worker {
                 .toList();
         if (!done.isEmpty()) {
             desk.acknowledge(done);
-            blame.succeeded(done.size());
+            blame.succeeded();
+            pausedUntil = platform.nanoTime();
             badRounds = 0;
             settled(done);
         }
@@ -191,14 +193,14 @@ final class Runner implements Worker {
             fate.become(desk, items);
             settled(items);
         });
-        if (!others.isEmpty() && blame.isOutage()) {
+        if (!others.isEmpty() && blame.isOutage() && platform.nanoTime() - pausedUntil >= 0) {
             badRounds++;
             pausedUntil = platform.nanoTime() + trouble.pause(badRounds).toNanos();
         }
     }
 
     private void settled(List<ClaimedItem> items) {
-        items.forEach(renewals::remove);
+        inHand.settled(items);
         Set<ClaimedItem> gone = Collections.newSetFromMap(new IdentityHashMap<>());
         gone.addAll(items);
         unsettled.removeIf(one -> gone.contains(one.item()));
@@ -236,7 +238,7 @@ final class Runner implements Worker {
         if (one.outcome() instanceof Outcome.Failed failed && Cause.isUnreadable(failed.cause())) {
             return new Fate(Fate.Kind.DEAD, Duration.ZERO, cause);
         }
-        return blame.failed(one.item().claim())
+        return blame.failed(one.item())
                 ? new Fate(Fate.Kind.FAILED, Duration.ZERO, cause)
                 : new Fate(Fate.Kind.LATER, trouble.pause(one.item().attempt()), cause);
     }
@@ -244,26 +246,12 @@ final class Runner implements Worker {
     /** Keeps what is being handled for longer; returns whether it had to. */
     private boolean renew() {
         long now = platform.nanoTime();
-        List<ClaimedItem> due = renewals.entrySet().stream()
-                .filter(entry -> entry.getValue() <= now)
-                .map(Map.Entry::getKey)
-                .toList();
+        List<Item> due = inHand.toRenew();
         if (!due.isEmpty()) {
-            desk.extend(due, spec.lease());
-            leased(due, now);
+            Settled renewed = desk.extend(due, spec.lease());
+            inHand.leased(renewed.done(), now);
+            inHand.lost(renewed.lost());
         }
         return !due.isEmpty();
-    }
-
-    private Next giveBack() {
-        List<ClaimedItem> unbegun = hands.end();
-        if (!unbegun.isEmpty()) {
-            desk.release(unbegun, Duration.ZERO);
-            settled(unbegun);
-        }
-        if (renewals.isEmpty()) {
-            stopped.complete(true);
-        }
-        return within(Long.MAX_VALUE);
     }
 }

@@ -38,8 +38,15 @@ final class Search {
         this.restsUntil = searchedAt;
     }
 
-    boolean isOlderThan(Duration poll) {
-        return platform.nanoTime() - searchedAt >= poll.toNanos();
+    /** Searches if there is reason to; returns whether that was the poll. */
+    boolean ifDue(Duration poll) {
+        boolean overdue = platform.nanoTime() - searchedAt >= poll.toNanos();
+        if (overdue) {
+            now();
+        } else {
+            ifFilled();
+        }
+        return overdue;
     }
 
     void now() {
@@ -55,7 +62,7 @@ final class Search {
     }
 
     /** Searches if lines were filled, unless it has just done so. */
-    void ifFilled() {
+    private void ifFilled() {
         if (dueIn() == 0) {
             long begun = platform.nanoTime();
             rota.filled(forFilled.next());
