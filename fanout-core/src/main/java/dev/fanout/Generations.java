@@ -28,7 +28,8 @@ public interface Generations<P> {
 
     /**
      * Tells that a generation serves from now on: the moment to let readers use it (an alias, a reference). Called on each node that
-     * runs the child, after a switch and after each start, before anything is delivered to it as the one that serves.
+     * runs the child, after a switch and after each start, before anything is delivered to it as the one that serves. Called once more
+     * before the old copy is dropped, which stays for as long as this fails.
      *
      * @param generation its number, from 1
      * @throws Exception if it failed; it is tried again, and the child waits

@@ -11,8 +11,8 @@ import java.util.Optional;
  * @param compared how many entities were compared
  * @param mismatches those that differ
  * @param next where to go on; empty at the end
- * @param needsRebuild whether the child is marked as in need of a {@linkplain Rebuilds rebuild}. It may then have missed events, and what
- *     the store lacks for that reason is not among the mismatches: the child was never given it
+ * @param needsRebuild whether the child may have missed events: it is marked as in need of a {@linkplain Rebuilds rebuild}, or was attached
+ *     behind some and has not been rebuilt since. What the store lacks for that reason is not among the mismatches: the child was never given it
  */
 public record Verified(int compared, List<Mismatch> mismatches, Optional<String> next, boolean needsRebuild) {
 

@@ -184,6 +184,14 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
         @Override
         public void drop(int dropped) throws Exception {
             if (Copy.projectionOf(child) instanceof Generations<?> copies) {
+                int serving = layout.attachment(child.name())
+                        .map(Attachment::generation)
+                        .orElse(0);
+                if (serving > dropped) {
+                    // readers use the old one for as long as this has failed everywhere
+                    copies.open(serving);
+                    copies.activate(serving);
+                }
                 copies.drop(dropped);
             }
         }
@@ -195,12 +203,9 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
             Attachment serving = layout.attachment(child.name()).orElseThrow();
             Attachment copy = layout.attachment(Attachment.copyOf(child.name(), rebuild.generation()))
                     .orElseThrow();
-            long older = store.history()
-                    .beginning(child.name())
-                    .map(History.Beginning::lastEntity)
-                    .orElse(0L);
-            return new Comparison(
-                    store.history(), store.cursors(), serving, copy, older, rebuild.lastEntity(), copies::read);
+            int partitions = layout.stream(serving.stream()).orElseThrow().partitions();
+            long older = Anchors.lacksUpTo(store, layout, serving);
+            return new Comparison(store, serving, copy, partitions, older, rebuild.lastEntity(), copies::read);
         }
     }
 }

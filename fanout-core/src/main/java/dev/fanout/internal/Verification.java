@@ -27,7 +27,7 @@ import java.util.Set;
  * child through streams and filters, then by what the store itself lists, for what no gate would lead to.
  *
  * <p>What the child was never given has no gate, and would only be missed by reading all of the history: that is what a rebuild does. So
- * the child's mark, which says that there may be such events, is part of the answer.
+ * whether there may be such events is part of the answer.
  *
  * <p>Deliveries go on meanwhile. MUST read a gate before it asks the store: the effect comes before the gate, so that a store which
  * is well holds at least that version. What seems to differ is looked at again, and left alone where its gate has moved.
@@ -41,13 +41,13 @@ final class Verification {
 
     private final Store<?> store;
     private final Attachment child;
-    private final boolean needsRebuild;
+    private final boolean isMarked;
     private final Inventory inventory;
 
     Verification(Store<?> store, Stored child, Inventory inventory) {
         this.store = store;
         this.child = child.attachment();
-        this.needsRebuild = child.needsRebuild();
+        this.isMarked = child.needsRebuild();
         this.inventory = inventory;
     }
 
@@ -60,7 +60,7 @@ final class Verification {
         String next = applied.size() < PART
                 ? LISTED
                 : Long.toString(applied.get(applied.size() - 1).entityNo());
-        return new Verified(applied.size(), compare(applied), Optional.of(next), needsRebuild);
+        return new Verified(applied.size(), compare(applied), Optional.of(next), needsRebuild());
     }
 
     private Verified listed(String place) throws Exception {
@@ -73,7 +73,11 @@ final class Verification {
         Optional<String> next = there.isEmpty()
                 ? Optional.empty()
                 : Optional.of(there.get(there.size() - 1).toString());
-        return new Verified(there.size(), excess(there), next, needsRebuild);
+        return new Verified(there.size(), excess(there), next, needsRebuild());
+    }
+
+    private boolean needsRebuild() {
+        return isMarked || Anchors.lacksUpTo(store, store.leases().survey().layout(), child) > 0;
     }
 
     private static long number(String place) {
@@ -112,7 +116,7 @@ final class Verification {
         }
         List<Mismatch> mismatches = compare(applied);
         mismatches.addAll(excess(List.copyOf(held(unknown).keySet())));
-        return new Verified(sample.size(), mismatches, Optional.empty(), needsRebuild);
+        return new Verified(sample.size(), mismatches, Optional.empty(), needsRebuild());
     }
 
     private List<Mismatch> compare(List<Holding> applied) throws Exception {

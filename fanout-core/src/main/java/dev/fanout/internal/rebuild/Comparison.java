@@ -3,36 +3,43 @@ package dev.fanout.internal.rebuild;
 
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Numbered;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.StreamPartition;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
- * Holds a copy of a derived store against the one that serves, entity by entity, while both go on. What differs is looked at again:
- * it counts once both have applied the same version, before and after they were read, or if they don't come to agree. What the child has
+ * Holds a copy of a derived store against the one that serves, entity by entity, while both go on. What differs is looked at again
+ * for a while. It counts if no event of the entity is on its way to either; otherwise nobody can tell, and it is left out. What the child has
  * set aside it is known to lack, so that a copy which could take it is no difference.
  */
 public final class Comparison {
 
     private static final int PAGE = 500;
-    private static final int LOOKS = 100;
+    private static final int LOOKS = 10;
     private static final int NAMED = 20;
+    private static final int RECORDS = 50_000;
 
     private final History history;
     private final Cursors<?> cursors;
     private final Attachment serving;
     private final Attachment copy;
+    private final int partitions;
     private final long lastEntity;
     private final Reader reader;
 
-    private final List<EntityRef> doubtful = new ArrayList<>();
+    private final List<Numbered> doubtful = new ArrayList<>();
     private final List<EntityRef> differing = new ArrayList<>();
     private long next;
     private long compared;
@@ -56,24 +63,25 @@ public final class Comparison {
     /**
      * Begins.
      *
-     * @param history lists the entities
-     * @param cursors where each stands
+     * @param store where entities, gates and cursors are
      * @param serving what fills the copy that serves
      * @param copy what fills the other one
+     * @param partitions how many their stream has
      * @param older the last entity that is not compared: the child never was to have all events of those up to it
      * @param lastEntity the last entity to compare
      * @param reader reads both
      */
     public Comparison(
-            History history,
-            Cursors<?> cursors,
+            Store<?> store,
             Attachment serving,
             Attachment copy,
+            int partitions,
             long older,
             long lastEntity,
             Reader reader) {
-        this.history = history;
-        this.cursors = cursors;
+        this.history = store.history();
+        this.cursors = store.cursors();
+        this.partitions = partitions;
         this.serving = serving;
         this.copy = copy;
         this.next = older + 1;
@@ -87,7 +95,7 @@ public final class Comparison {
             List<Numbered> page = history.entities(next, lastEntity, PAGE);
             for (Numbered one : page) {
                 if (!isSame(one.entity())) {
-                    doubtful.add(one.entity());
+                    doubtful.add(one);
                 }
             }
             compared += page.size();
@@ -96,26 +104,46 @@ public final class Comparison {
                     : page.get(page.size() - 1).no() + 1;
             return false;
         }
-        looks++;
-        for (EntityRef entity : List.copyOf(doubtful)) {
-            decide(entity);
+        for (Numbered one : List.copyOf(doubtful)) {
+            if (isSame(one.entity())) {
+                doubtful.remove(one);
+            }
+        }
+        if (++looks >= LOOKS && !doubtful.isEmpty()) {
+            decide();
         }
         return doubtful.isEmpty();
     }
 
-    private void decide(EntityRef entity) throws Exception {
-        Gate before = cursors.gate(serving, entity);
-        boolean settled = before.equals(cursors.gate(copy, entity));
-        if (isSame(entity)) {
-            doubtful.remove(entity);
-        } else if (settled && before.equals(cursors.gate(serving, entity))) {
-            doubtful.remove(entity);
-            differing.add(entity);
-        } else if (looks >= LOOKS) {
-            doubtful.remove(entity);
-            if (!before.parked()) {
-                differing.add(entity);
+    /** MUST note the cursors first and read the log last: then whatever either copy was being given in between is found there. */
+    private void decide() throws Exception {
+        long[] from = IntStream.range(0, partitions)
+                .mapToLong(at -> Math.min(
+                        cursors.cursor(serving, at).position(),
+                        cursors.cursor(copy, at).position()))
+                .toArray();
+        Map<Long, EntityRef> unequal = new LinkedHashMap<>();
+        for (Numbered one : doubtful) {
+            if (!cursors.gate(serving, one.entity()).parked() && !isSame(one.entity())) {
+                unequal.put(one.no(), one.entity());
             }
+        }
+        int all = unequal.size();
+        for (int at = 0; at < partitions; at++) {
+            removeMoving(unequal.keySet(), new StreamPartition(serving.stream(), at), from[at]);
+        }
+        compared -= all - unequal.size();
+        differing.addAll(unequal.values());
+        doubtful.clear();
+    }
+
+    private void removeMoving(Set<Long> entities, StreamPartition partition, long from) {
+        long position = from;
+        History.Ahead ahead = history.ahead(partition, position, RECORDS);
+        while (ahead.next() > position) {
+            entities.removeAll(ahead.versions().keySet());
+            position = ahead.next();
+            ahead = history.ahead(partition, position, RECORDS);
         }
     }
 

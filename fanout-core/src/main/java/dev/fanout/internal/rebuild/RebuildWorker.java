@@ -238,7 +238,10 @@ public final class RebuildWorker implements Worker {
         try {
             store.drop(rebuild.generation());
         } catch (Exception failure) {
-            history.blame(lease, rebuild, "copy " + rebuild.generation() + " can't be dropped: " + failure);
+            // the cause of a drill is what it has found
+            if (rebuild.form() != Rebuild.Form.DRILL) {
+                history.blame(lease, rebuild, "copy " + rebuild.generation() + " can't be dropped: " + failure);
+            }
             throw failure;
         }
     }

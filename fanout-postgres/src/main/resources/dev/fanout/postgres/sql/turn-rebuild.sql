@@ -6,7 +6,7 @@
 with turned as (
     update ${schema}.rebuild r
        set state = case when r.cancelled then 'CANCELLED' else n.state end,
-           cause = case when r.state = 'DROPPING' then r.cause end,
+           cause = case when r.state = 'DROPPING' and r.form = 'DRILL' then r.cause end,
            ended_at = case when r.cancelled or n.state = 'DONE' then pg_catalog.clock_timestamp() end
       from (values (?::text)) n (state)
      where r.no = ? and r.state = ?

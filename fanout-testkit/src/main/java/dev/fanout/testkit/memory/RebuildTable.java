@@ -53,7 +53,9 @@ final class RebuildTable {
                     state,
                     rebuild.effects(),
                     rebuild.lastEntity());
-            boolean overcome = rebuild.state() != State.DROPPING && state != State.DROPPING && state != State.CANCELLED;
+            boolean overcome = rebuild.state() == State.DROPPING
+                    ? rebuild.form() != Form.DRILL
+                    : state != State.DROPPING && state != State.CANCELLED;
             Optional<String> left = overcome ? Optional.empty() : cause;
             return new Run(
                     after,

@@ -183,12 +183,7 @@ class DrillsTest {
 
     @Test
     void a_child_that_came_late_is_held_against_what_it_was_to_have() throws Exception {
-        Fanout<MemoryTransaction> before = Fanout.builder(database.connect(time.another())).stream(
-                        "assets", s -> s.entities("asset").partitions(2))
-                .build();
-        before.start();
-        append(before, 10);
-        time.pass(Duration.ofSeconds(10));
+        appendBeforeAnyChild();
         shelf.drillEvery = EVERY;
         Fanout<MemoryTransaction> fanout = started(time);
         time.pass(Duration.ofSeconds(10));
@@ -229,5 +224,60 @@ class DrillsTest {
         fanout.rebuilds().start("shelf", Option.DRILL);
         time.passUntil(() -> ended.size() == 2, SOON);
         assertThat(ended.get(1).cause().orElseThrow()).startsWith("1 of 5 ").endsWith("default/asset/a4");
+    }
+
+    @Test
+    void a_child_that_came_late_and_read_the_whole_log_is_held_against_all_of_it() throws Exception {
+        appendBeforeAnyChild();
+        Shelf whole = new Shelf();
+        Fanout<MemoryTransaction> fanout = started(
+                time, b -> b.child("whole", c -> c.of("assets").fromBeginning().selfGated(whole)));
+        time.pass(Duration.ofSeconds(10));
+        whole.forget("a1");
+        fanout.rebuilds().start("whole", Option.DRILL);
+        time.passUntil(() -> !ended.isEmpty(), SOON);
+        assertThat(ended.get(0).cause().orElseThrow()).startsWith("1 of 10 ").endsWith("default/asset/a1");
+    }
+
+    @Test
+    void what_the_copy_has_yet_to_come_to_is_no_difference() throws Exception {
+        Fanout<MemoryTransaction> fanout = started(time);
+        append(fanout, 5);
+        time.pass(Duration.ofSeconds(10));
+        ((Shelf) shelf.open(1)).answer(event -> event.version() > 1 ? Outcome.retry(SOON) : Outcome.applied());
+        fanout.rebuilds().start("shelf", Option.DRILL);
+        time.passUntil(() -> shelf.copy(1).contents().size() == 5, SOON);
+        append(fanout, 2);
+        shelf.forget("a4");
+        time.passUntil(() -> !ended.isEmpty(), SOON);
+        assertThat(ended.get(0).cause().orElseThrow()).startsWith("1 of 3 ").endsWith("default/asset/a4");
+    }
+
+    @Test
+    void the_old_copy_is_not_dropped_before_readers_have_been_sent_to_the_new_one() throws Exception {
+        Fanout<MemoryTransaction> fanout = started(time);
+        append(fanout, 5);
+        time.pass(Duration.ofSeconds(10));
+        shelf.refusesToActivate = true;
+        fanout.rebuilds().start("shelf", Option.BESIDE);
+        time.pass(Duration.ofMinutes(1));
+        assertThat(shelf.dropped).isFalse();
+        assertThat(fanout.rebuilds().latest("shelf").orElseThrow().cause().orElseThrow())
+                .contains("the alias is locked");
+
+        shelf.refusesToActivate = false;
+        time.passUntil(() -> !ended.isEmpty(), SOON);
+        assertThat(shelf.serving).isOne();
+        assertThat(shelf.dropped).isTrue();
+        assertThat(ended.get(0).cause()).isEmpty();
+    }
+
+    private void appendBeforeAnyChild() throws Exception {
+        Fanout<MemoryTransaction> before = Fanout.builder(database.connect(time.another())).stream(
+                        "assets", s -> s.entities("asset").partitions(2))
+                .build();
+        before.start();
+        append(before, 10);
+        time.pass(Duration.ofSeconds(10));
     }
 }

@@ -26,6 +26,7 @@ final class Shelf implements Projection, Inspectable<Projection> {
     private volatile Function<Event, Outcome> answer = event -> Outcome.applied();
     volatile int serving;
     volatile int resets;
+    volatile boolean refusesToActivate;
     volatile boolean dropped;
     volatile Duration drillEvery = Duration.ZERO;
 
@@ -77,6 +78,9 @@ final class Shelf implements Projection, Inspectable<Projection> {
 
     @Override
     public void activate(int number) {
+        if (refusesToActivate) {
+            throw new IllegalStateException("the alias is locked");
+        }
         serving = copy(number).generation; // there is none unless it was opened
     }
 

@@ -176,6 +176,19 @@ class VerificationTest {
     }
 
     @Test
+    void a_comparison_says_so_when_the_child_began_behind_some_events() throws Exception {
+        fanout.children().detach("shelf");
+        append("a", "b");
+        fanout.children().attach("shelf");
+        time.pass(Duration.ofSeconds(2));
+        assertThat(fanout.children().verify("shelf", shelf, "").needsRebuild()).isTrue();
+
+        fanout.rebuilds().start("shelf");
+        time.pass(Duration.ofSeconds(10));
+        assertThat(fanout.children().verify("shelf", shelf, "").needsRebuild()).isFalse();
+    }
+
+    @Test
     void places_and_children_that_there_are_none_of_are_refused() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> fanout.children().verify("shelf", shelf, "here"))
