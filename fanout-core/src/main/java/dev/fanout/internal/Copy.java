@@ -11,6 +11,7 @@ import dev.fanout.TransactionalProjection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,11 +72,21 @@ abstract sealed class Copy<P> {
     }
 
     /** Lets readers use it, once on this node. */
-    synchronized void activate() throws Exception {
+    synchronized void activate(IntSupplier serving) throws Exception {
         if (!serves) {
             opened(); // a child that has had no event yet has opened none
-            store.activate(generation);
+            activate(store, serving);
             serves = true;
+        }
+    }
+
+    /** MUST ask again afterwards: a node that stood still may have sent readers back to a copy that others have replaced since. */
+    static void activate(Generations<?> store, IntSupplier serving) throws Exception {
+        int active = 0;
+        for (int next = serving.getAsInt(); next > active; next = serving.getAsInt()) {
+            store.open(next);
+            store.activate(next);
+            active = next;
         }
     }
 

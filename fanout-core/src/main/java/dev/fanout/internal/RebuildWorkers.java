@@ -17,6 +17,7 @@ import dev.fanout.internal.rebuild.Filler;
 import dev.fanout.internal.rebuild.FillingWorker;
 import dev.fanout.internal.rebuild.RebuildWorker;
 import dev.fanout.internal.step.Worker;
+import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
@@ -64,10 +65,20 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
                         return following(lease, child, drive, surroundings, layout.get());
                     }
                     if (Copy.projectionOf(drive.spec()) instanceof Copy<?> copy) {
-                        copy.activate();
+                        copy.activate(() -> serving(attachment.child()));
                     }
                     return known;
                 });
+    }
+
+    /** The generation that readers are to use, as stored now; a detached child has one, too. */
+    private int serving(String child) {
+        return store.attachments().all().stream()
+                .map(Attachments.Stored::attachment)
+                .filter(one -> one.child().equals(child))
+                .mapToInt(Attachment::generation)
+                .max()
+                .orElse(0);
     }
 
     private @Nullable Worker following(
@@ -184,13 +195,9 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
         @Override
         public void drop(int dropped) throws Exception {
             if (Copy.projectionOf(child) instanceof Generations<?> copies) {
-                int serving = layout.attachment(child.name())
-                        .map(Attachment::generation)
-                        .orElse(0);
-                if (serving > dropped) {
+                if (serving(child.name()) > dropped) {
                     // readers use the old one for as long as this has failed everywhere
-                    copies.open(serving);
-                    copies.activate(serving);
+                    Copy.activate(copies, () -> serving(child.name()));
                 }
                 copies.drop(dropped);
             }

@@ -6,6 +6,8 @@ import dev.fanout.spi.Cursors;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Numbered;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Log;
+import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import java.util.ArrayList;
@@ -18,6 +20,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Holds a copy of a derived store against the one that serves, entity by entity, while both go on. What differs is looked at again
@@ -26,12 +30,14 @@ import java.util.stream.IntStream;
  */
 public final class Comparison {
 
+    private static final Logger LOG = LoggerFactory.getLogger(Comparison.class);
     private static final int PAGE = 500;
     private static final int LOOKS = 10;
     private static final int NAMED = 20;
-    private static final int RECORDS = 50_000;
+    private static final int BYTES = 1 << 20;
 
     private final History history;
+    private final Log log;
     private final Cursors<?> cursors;
     private final Attachment serving;
     private final Attachment copy;
@@ -80,6 +86,7 @@ public final class Comparison {
             long lastEntity,
             Reader reader) {
         this.history = store.history();
+        this.log = store.log();
         this.cursors = store.cursors();
         this.partitions = partitions;
         this.serving = serving;
@@ -132,18 +139,25 @@ public final class Comparison {
         for (int at = 0; at < partitions; at++) {
             removeMoving(unequal.keySet(), new StreamPartition(serving.stream(), at), from[at]);
         }
+        if (all > unequal.size()) {
+            LOG.warn(
+                    "the drill of child={} leaves out {} of {} entities, whose events are still being delivered",
+                    serving.child(),
+                    all - unequal.size(),
+                    compared);
+        }
         compared -= all - unequal.size();
         differing.addAll(unequal.values());
         doubtful.clear();
     }
 
     private void removeMoving(Set<Long> entities, StreamPartition partition, long from) {
-        long position = from;
-        History.Ahead ahead = history.ahead(partition, position, RECORDS);
-        while (ahead.next() > position) {
-            entities.removeAll(ahead.versions().keySet());
-            position = ahead.next();
-            ahead = history.ahead(partition, position, RECORDS);
+        List<LogRecord> due =
+                log.read(partition, from, PAGE, BYTES, serving.delay()).records();
+        while (!due.isEmpty() && !entities.isEmpty()) {
+            due.forEach(record -> entities.remove(record.entityNo()));
+            long position = due.get(due.size() - 1).position() + 1;
+            due = log.read(partition, position, PAGE, BYTES, serving.delay()).records();
         }
     }
 

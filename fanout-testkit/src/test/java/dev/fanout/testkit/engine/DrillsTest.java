@@ -255,21 +255,61 @@ class DrillsTest {
 
     @Test
     void the_old_copy_is_not_dropped_before_readers_have_been_sent_to_the_new_one() throws Exception {
-        Fanout<MemoryTransaction> fanout = started(time);
+        Fanout<MemoryTransaction> fanout = started(time.another());
         append(fanout, 5);
         time.pass(Duration.ofSeconds(10));
-        shelf.refusesToActivate = true;
+        shelf.beforeActivating = () -> {
+            throw new IllegalStateException("the alias is locked");
+        };
         fanout.rebuilds().start("shelf", Option.BESIDE);
         time.pass(Duration.ofMinutes(1));
         assertThat(shelf.dropped).isFalse();
         assertThat(fanout.rebuilds().latest("shelf").orElseThrow().cause().orElseThrow())
                 .contains("the alias is locked");
 
-        shelf.refusesToActivate = false;
+        fanout.children().detach("shelf");
+        fanout.close();
+        started(time.another());
+        time.pass(Duration.ofMinutes(1));
+        assertThat(shelf.dropped).as("of a detached child").isFalse();
+
+        shelf.beforeActivating = () -> {};
         time.passUntil(() -> !ended.isEmpty(), SOON);
         assertThat(shelf.serving).isOne();
         assertThat(shelf.dropped).isTrue();
         assertThat(ended.get(0).cause()).isEmpty();
+    }
+
+    @Test
+    void a_node_that_stood_still_while_it_activated_a_copy_sends_readers_on_to_the_newest() throws Exception {
+        Fanout<MemoryTransaction> fanout = started(time);
+        append(fanout, 5);
+        time.pass(Duration.ofSeconds(10));
+        shelf.beforeActivating = () -> {
+            shelf.beforeActivating = () -> {};
+
+            time.passUntil(() -> ended.size() == 1, SOON);
+            fanout.rebuilds().start("shelf", Option.BESIDE);
+            time.passUntil(() -> ended.size() == 2, SOON);
+        };
+        fanout.rebuilds().start("shelf", Option.BESIDE);
+        time.pass(Duration.ofMinutes(1));
+        assertThat(shelf.copy(1).dropped).isTrue();
+        assertThat(shelf.serving).isEqualTo(2);
+    }
+
+    @Test
+    void an_event_that_is_not_due_hides_no_difference() throws Exception {
+        Fanout<MemoryTransaction> fanout = started(time);
+        append(fanout, 5);
+        time.pass(Duration.ofSeconds(10));
+        fanout.children().delay("shelf", EVERY);
+        time.pass(Duration.ofSeconds(10));
+        append(fanout, 5);
+        shelf.forget("a4");
+        fanout.rebuilds().start("shelf", Option.DRILL);
+        time.passUntil(() -> !ended.isEmpty(), SOON);
+        assertThat(ended.get(0).cause().orElseThrow()).startsWith("1 of 5 ");
     }
 
     private void appendBeforeAnyChild() throws Exception {

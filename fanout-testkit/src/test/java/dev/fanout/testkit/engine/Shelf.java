@@ -26,7 +26,7 @@ final class Shelf implements Projection, Inspectable<Projection> {
     private volatile Function<Event, Outcome> answer = event -> Outcome.applied();
     volatile int serving;
     volatile int resets;
-    volatile boolean refusesToActivate;
+    volatile Runnable beforeActivating = () -> {};
     volatile boolean dropped;
     volatile Duration drillEvery = Duration.ZERO;
 
@@ -78,9 +78,7 @@ final class Shelf implements Projection, Inspectable<Projection> {
 
     @Override
     public void activate(int number) {
-        if (refusesToActivate) {
-            throw new IllegalStateException("the alias is locked");
-        }
+        beforeActivating.run();
         serving = copy(number).generation; // there is none unless it was opened
     }
 
