@@ -126,7 +126,8 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
         this.reports = new Reports(attachment, partition.partition(), surroundings);
         Handler handler = new Handler(platform, settings.handlerTimeout(), reports, drive.incarnation());
         this.ledger = new Ledger<>(lease, attachment, partition.partition(), sources.cursors(), settings.slabRecords());
-        this.delivery = drive.delivery(attachment.child(), sources, handler, ledger, platform);
+        this.delivery =
+                drive.delivery(attachment.child(), sources, handler, ledger, () -> ownership.holds(lease), platform);
         this.sieve = new Sieve(drive.passing(), handler);
         this.replay = new Replay<>(
                 attachment,

@@ -9,6 +9,7 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +36,13 @@ public record Drive<T>(
     }
 
     /** The name MUST be the attachment's: a copy has to catch up while its child waits for the switch with all transactions that it may have. */
-    Delivery<T> delivery(String name, Sources<T> sources, Handler handler, Ledger<T> ledger, Platform platform) {
+    Delivery<T> delivery(
+            String name,
+            Sources<T> sources,
+            Handler handler,
+            Ledger<T> ledger,
+            BooleanSupplier owned,
+            Platform platform) {
         if (lines != null) {
             return lines.make(passing, handler, ledger, sources, platform);
         }
@@ -44,11 +51,10 @@ public record Drive<T>(
         }
         Projection foreign = spec.projection();
         if (foreign == null) {
-            return Delivery.to(name, Objects.requireNonNull(spec.transactional()), handler, sources.cursors());
+            return new TransactionalDelivery<>(
+                    name, Objects.requireNonNull(spec.transactional()), handler, sources.cursors());
         }
-        return spec.concurrency() == 1
-                ? Delivery.to(foreign, handler)
-                : Delivery.concurrently(foreign, handler, platform, spec.concurrency());
+        return new ForeignDelivery<>(foreign, spec.concurrency(), handler, owned, platform);
     }
 
     List<Forward> forwarded(List<LogRecord> records) {

@@ -6,11 +6,11 @@ import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +24,10 @@ final class Examination {
     private final Held held;
     private final Platform platform;
     private final Map<Long, Fate> settled;
-    private final Set<Long> still;
+
+    /** Of each entity that is left alone, from which position on. */
+    private final Map<Long, Long> still = new HashMap<>();
+
     private final SlabPlan plan;
     private final boolean isWhole;
     private @Nullable Outcome refusal;
@@ -53,10 +56,12 @@ final class Examination {
         this.held = held;
         this.platform = platform;
         this.settled = new HashMap<>(ledger.ahead());
-        this.still = new HashSet<>(held.waiting(begun));
-        List<LogRecord> seen = sift(view.records());
+        held.waiting(begun).forEach(entity -> still.put(entity, 0L));
+        Sieve.Sifted sifted = sift(view.records());
+        List<LogRecord> seen = sifted.examined();
         this.isWhole = seen.size() == view.records().size();
-        this.plan = new SlabPlan(seen, view.slab(), settled, gatesOf(seen), still, latestOnly);
+        this.plan = new SlabPlan(seen, view.slab(), settled, gatesOf(seen), this::isStill, latestOnly);
+        blame(sifted);
     }
 
     /** What is to be done, and has been. */
@@ -89,24 +94,40 @@ final class Examination {
      * @return whether all could be shown to the filter, as in {@link #isWhole}
      */
     boolean add(List<LogRecord> newcomers) {
-        List<LogRecord> seen = sift(newcomers);
-        plan.add(seen, settled, gatesOf(seen), still);
+        Sieve.Sifted sifted = sift(newcomers);
+        List<LogRecord> seen = sifted.examined();
+        plan.add(seen, settled, gatesOf(seen), this::isStill);
+        blame(sifted);
         return seen.size() == newcomers.size();
     }
 
-    /** A filter that fails is a failure of the event: its entity is held like any other that fails. */
-    private List<LogRecord> sift(List<LogRecord> records) {
-        Sieve.Sifted sifted = sieve.sift(records, settled, still);
-        Map<Long, Gate> gates = sifted.failures().isEmpty() ? Map.of() : gatesOf(sifted.examined());
+    private Sieve.Sifted sift(List<LogRecord> records) {
+        Sieve.Sifted sifted = sieve.sift(records, settled, still.keySet());
+        sifted.failures()
+                .forEach(one -> still.put(one.record().entityNo(), one.record().position()));
+        return sifted;
+    }
+
+    private boolean isStill(LogRecord record) {
+        return !still.isEmpty() && record.position() >= still.getOrDefault(record.entityNo(), Long.MAX_VALUE);
+    }
+
+    /** A filter that fails is a failure of the event, once it is its turn: its entity is held like any other that fails. */
+    private void blame(Sieve.Sifted sifted) {
+        if (sifted.failures().isEmpty()) {
+            return;
+        }
+        Map<Long, Gate> gates = gatesOf(sifted.examined());
+        Set<Long> withEarlier = plan.left().stream().map(SlabPlan.Due::entityNo).collect(Collectors.toSet());
         for (Sieve.Failed one : sifted.failures()) {
-            still.add(one.record().entityNo());
+            long entity = one.record().entityNo();
             // one that is parked is known to be broken, and says nothing of the child
-            if (!gates.getOrDefault(one.record().entityNo(), Gate.OPEN).parked()) {
+            if (!withEarlier.contains(entity)
+                    && !gates.getOrDefault(entity, Gate.OPEN).parked()) {
                 held.failed(one.record(), one.refusal(), platform.nanoTime());
                 refusal = one.refusal();
             }
         }
-        return sifted.examined();
     }
 
     private Map<Long, Gate> gatesOf(List<LogRecord> records) {

@@ -133,7 +133,7 @@ final class Replay<T> {
         long entity = request.entityNo();
         Gate gate = new Gate(ledger.gate(entity).version(), false);
         Shown shown = sift(events);
-        SlabPlan plan = new SlabPlan(shown.events(), shown.filtered(), Map.of(entity, gate), Set.of(), false);
+        SlabPlan plan = new SlabPlan(shown.events(), shown.filtered(), Map.of(entity, gate), record -> false, false);
         PageSteps steps = new PageSteps(request, events, plan);
         Outcome refusal = shown.failure();
         if (!plan.due().isEmpty()) {

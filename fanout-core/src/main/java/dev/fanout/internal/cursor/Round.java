@@ -153,6 +153,8 @@ final class Round<T> {
         long begun = platform.nanoTime();
         List<Handed> groups = delivery.hand(plan, events, steps);
         worked += platform.nanoTime() - begun;
+        // MUST come before any failure: a call that ran beside one does not prove that the store was up after it
+        groups.forEach(group -> group.events().stream().filter(plan::isSettled).forEach(this::flows));
         for (Handed group : groups) {
             judge(group);
         }
@@ -161,13 +163,12 @@ final class Round<T> {
     private void judge(Handed group) throws Exception {
         Answers answers = group.answers();
         List<Due> events = group.events();
-        events.stream().filter(plan::isSettled).forEach(this::flows);
         Outcome refused = answers.refusal();
         if (refused == null) {
             return;
         }
-        refusal = refused;
-        boolean oneEntity = events.stream().map(Due::entityNo).distinct().count() == 1;
+        refusal = isOver() ? refusal : refused;
+        boolean oneEntity = SlabPlan.isOneEntity(events);
         if (Answers.isForAll(refused) || (answers.whole() && !oneEntity)) {
             return;
         }

@@ -15,7 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * What is to be done with a slab, and what has become of each of its records so far.
@@ -52,14 +52,14 @@ public final class SlabPlan {
      * @param records dense records
      * @param settled what has become of them before the cursor could pass them, by position
      * @param gates where the entities stand; those of records that did not pass the filter need not be there
-     * @param held entities that are left alone for now
+     * @param held which records are not to be tried now
      * @param latestOnly whether an event that a newer one of the slab supersedes need not be delivered
      */
     SlabPlan(
             List<LogRecord> records,
             Map<Long, Fate> settled,
             Map<Long, Gate> gates,
-            Set<Long> held,
+            Predicate<LogRecord> held,
             boolean latestOnly) {
         this(records, records.size(), settled, gates, held, latestOnly);
     }
@@ -71,7 +71,7 @@ public final class SlabPlan {
      * @param slab how many of the first are the slab's: they are dense
      * @param settled what has become of them before the cursor could pass them, by position
      * @param gates where the entities stand; those of records that did not pass the filter need not be there
-     * @param held entities that are left alone for now
+     * @param held which records are not to be tried now
      * @param latestOnly whether an event that a newer one of the slab supersedes need not be delivered
      */
     SlabPlan(
@@ -79,7 +79,7 @@ public final class SlabPlan {
             int slab,
             Map<Long, Fate> settled,
             Map<Long, Gate> gates,
-            Set<Long> held,
+            Predicate<LogRecord> held,
             boolean latestOnly) {
         this.records = new ArrayList<>(records.size());
         this.slab = Math.min(slab, records.size());
@@ -95,9 +95,9 @@ public final class SlabPlan {
      * @param more records from behind all others
      * @param settled what has become of them already, by position
      * @param gates where their entities stand; those of records that did not pass the filter need not be there
-     * @param held entities that are left alone for now
+     * @param held which records are not to be tried now
      */
-    void add(List<LogRecord> more, Map<Long, Fate> settled, Map<Long, Gate> gates, Set<Long> held) {
+    void add(List<LogRecord> more, Map<Long, Fate> settled, Map<Long, Gate> gates, Predicate<LogRecord> held) {
         int first = records.size();
         records.addAll(more);
         fates = Arrays.copyOf(fates, records.size());
@@ -117,7 +117,7 @@ public final class SlabPlan {
                 fates[i] = Fate.GATED;
             } else if (gate.parked()) {
                 fates[i] = Fate.PARKED;
-            } else if (!held.contains(entity)) {
+            } else if (!held.test(record)) {
                 planned.put(entity, version);
                 due.add(new Due(i, record));
             }
@@ -158,6 +158,11 @@ public final class SlabPlan {
         some.forEach(one ->
                 entities.computeIfAbsent(one.entityNo(), e -> new ArrayList<>()).add(one));
         return entities.values();
+    }
+
+    /** Whether all of them are of the same entity. */
+    static boolean isOneEntity(List<Due> some) {
+        return some.stream().allMatch(one -> one.entityNo() == some.get(0).entityNo());
     }
 
     /** Takes in what the projection said of events that it was handed in this order, up to the first that it refused. */

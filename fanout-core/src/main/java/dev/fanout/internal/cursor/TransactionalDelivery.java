@@ -47,8 +47,7 @@ final class TransactionalDelivery<T> implements Delivery<T> {
             prove(steps, spoilt);
         }
         boolean isAnyOfThem = spoilt != null || attempt.isWhole();
-        boolean isOneEntity = events.stream().map(Due::entityNo).distinct().count() == 1;
-        if (isAnyOfThem && isOneEntity && events.size() > 1) {
+        if (isAnyOfThem && SlabPlan.isOneEntity(events) && events.size() > 1) {
             return oneByOne(plan, events, steps);
         }
         return spoilt == null ? attempt.handed : List.of(new Handed(events, Answers.failed(spoilt)));

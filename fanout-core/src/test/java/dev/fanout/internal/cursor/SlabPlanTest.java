@@ -17,7 +17,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class SlabPlanTest {
@@ -25,7 +24,7 @@ class SlabPlanTest {
     @Test
     void what_overtakes_is_settled_ahead_and_moves_the_cursor_no_further_than_the_slab() {
         List<LogRecord> records = List.of(record(0, 1, 1), record(1, 1, 2), record(2, 2, 1), record(9, 3, 1));
-        SlabPlan plan = new SlabPlan(records, 2, Map.of(), Map.of(), Set.of(), false);
+        SlabPlan plan = new SlabPlan(records, 2, Map.of(), Map.of(), record -> false, false);
         List<Outcome> applied = List.of(Outcome.applied(), Outcome.applied());
         plan.settle(plan.due().subList(2, 4), applied);
         assertThat(plan.to()).isZero();
@@ -131,7 +130,7 @@ class SlabPlanTest {
                 List.of(record(0, 1, 1), record(1, 2, 1), record(2, 1, 2), record(3, 3, 1)),
                 Map.of(),
                 Map.of(),
-                Set.of(2L),
+                record -> record.entityNo() == 2L,
                 false);
         plan.settle(plan.due(), applied(3));
 
@@ -146,7 +145,7 @@ class SlabPlanTest {
                 List.of(record(0, 1, 1), record(1, 2, 1), record(2, 3, 1)),
                 Map.of(1L, Fate.APPLIED, 2L, Fate.FILTERED),
                 Map.of(2L, new Gate(1, false)),
-                Set.of(),
+                record -> false,
                 false);
         plan.settle(plan.due(), applied(1));
 
@@ -186,7 +185,7 @@ class SlabPlanTest {
                 List.of(record(0, 1, 1), record(1, 2, 1), record(2, 1, 2), record(3, 1, 3)),
                 Map.of(),
                 Map.of(),
-                Set.of(),
+                record -> false,
                 true);
 
         assertThat(plan.due()).extracting(Due::index).containsExactly(1, 3);
@@ -202,8 +201,12 @@ class SlabPlanTest {
     @Test
     void a_step_that_only_passes_filtered_records_names_the_last_of_them_to_be_held_against_the_log() {
         List<LogRecord> records = List.of(record(4, 1, 1), record(5, 2, 1), record(6, 3, 1));
-        SlabPlan plan =
-                new SlabPlan(records, Map.of(4L, Fate.FILTERED, 5L, Fate.FILTERED), Map.of(), Set.of(3L), false);
+        SlabPlan plan = new SlabPlan(
+                records,
+                Map.of(4L, Fate.FILTERED, 5L, Fate.FILTERED),
+                Map.of(),
+                record -> record.entityNo() == 3L,
+                false);
 
         assertThat(plan.to()).isEqualTo(6);
         assertThat(plan.last()).contains(records.get(1));
@@ -229,7 +232,7 @@ class SlabPlanTest {
         for (int change : changes) {
             records.add(record(from + hole + records.size(), change % 3, 1 + change / 3));
         }
-        SlabPlan plan = new SlabPlan(records, Map.of(), gates, Set.of((long) held), false);
+        SlabPlan plan = new SlabPlan(records, Map.of(), gates, record -> record.entityNo() == held, false);
         plan.settle(plan.due(), answers.stream().map(SlabPlanTest::outcome).toList());
 
         Counts counts = plan.counts(from);
@@ -248,7 +251,7 @@ class SlabPlanTest {
     }
 
     private static SlabPlan plan(List<LogRecord> records, Map<Long, Gate> gates) {
-        return new SlabPlan(records, Map.of(), gates, Set.of(), false);
+        return new SlabPlan(records, Map.of(), gates, record -> false, false);
     }
 
     private static List<Long> versions(SlabPlan plan) {
