@@ -61,11 +61,11 @@ public record Appended(EntityRef entity, List<Id> events, Set<String> streams, b
     }
 
     /**
-     * Returns a short text that names the last event, for a client to bring along when it reads: see {@link Reads}. Letters,
-     * digits, '-' and '_' only, so that it fits into a header, a cookie or a URL; some 40 characters and a third more than what
+     * Returns a short text that names the append, for a client to bring along when it reads: see {@link Reads}. Letters,
+     * digits, '-' and '_' only, so that it fits into a header, a cookie or a URL; some 40 characters (65 for several events) and a third more than what
      * tenant, type, id and streams have. It grants nothing, but whoever decodes it reads these names.
      *
-     * @return the text, the same for the same event
+     * @return the text, the same for the same append
      */
     public String token() {
         return Tokens.of(this);

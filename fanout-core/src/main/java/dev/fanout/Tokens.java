@@ -13,9 +13,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
- * Appends as text that a client carries. It names the event by its identity and not by the version alone: the version of an
+ * Appends as text that a client carries. It names the first and the last event by their identity and not by the version alone: the version of an
  * append that was rolled back is given to the next one.
  */
 final class Tokens {
@@ -26,18 +27,25 @@ final class Tokens {
     /** Far above what names can be, and nothing to a server that a stranger sends it to. */
     private static final int LONGEST = 8_192;
 
+    /** Each event between the first and the last may have to be read. A token of more is answered by the primary. */
+    private static final int WIDEST = 1_000;
+
     private Tokens() {}
 
     static String of(Appended appended) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         EntityRef entity = appended.entity();
-        Appended.Id last = appended.last();
+        List<Appended.Id> ends =
+                Stream.of(appended.events().get(0), appended.last()).distinct().toList();
         try {
             out.writeByte(LAYOUT);
-            out.writeLong(last.event().getMostSignificantBits());
-            out.writeLong(last.event().getLeastSignificantBits());
-            writeNumber(out, last.version());
+            out.writeBoolean(ends.size() > 1);
+            for (Appended.Id end : ends) {
+                out.writeLong(end.event().getMostSignificantBits());
+                out.writeLong(end.event().getLeastSignificantBits());
+                writeNumber(out, end.version());
+            }
             out.writeUTF(entity.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : entity.tenant());
             out.writeUTF(entity.type());
             out.writeUTF(entity.id());
@@ -66,8 +74,12 @@ final class Tokens {
     }
 
     private static Appended appended(DataInputStream in) throws IOException {
-        UUID event = new UUID(in.readLong(), in.readLong());
-        long version = readNumber(in);
+        List<Appended.Id> ends = in.readBoolean() ? List.of(id(in), id(in)) : List.of(id(in));
+        if (Long.compareUnsigned(
+                        ends.get(ends.size() - 1).version() - ends.get(0).version(), WIDEST)
+                > 0) {
+            throw new IOException("too many events");
+        }
         String tenant = in.readUTF();
         EntityRef entity =
                 new EntityRef(tenant.isEmpty() ? EntityRef.DEFAULT_TENANT : tenant, in.readUTF(), in.readUTF());
@@ -75,7 +87,11 @@ final class Tokens {
         for (long left = readNumber(in); left > 0; left--) {
             streams.add(in.readUTF());
         }
-        return new Appended(entity, List.of(new Appended.Id(event, version)), streams, false);
+        return new Appended(entity, ends, streams, false);
+    }
+
+    private static Appended.Id id(DataInputStream in) throws IOException {
+        return new Appended.Id(new UUID(in.readLong(), in.readLong()), readNumber(in));
     }
 
     /** Seven bits a byte, the lowest first: most versions are small. */

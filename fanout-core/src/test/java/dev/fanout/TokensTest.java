@@ -29,6 +29,18 @@ class TokensTest {
     }
 
     @Test
+    void a_token_can_not_make_the_server_read_a_whole_history() {
+        assertThat(Tokens.read(spanning(5, 1_005).token())).isPresent();
+        assertThat(Tokens.read(spanning(5, 1_006).token())).isEmpty();
+        assertThat(Tokens.read(spanning(5, 4).token())).isEmpty();
+    }
+
+    private Appended spanning(long first, long last) {
+        List<Appended.Id> ends = List.of(new Appended.Id(uuid(), first), new Appended.Id(uuid(), last));
+        return new Appended(EntityRef.of("asset", "42"), ends, Set.of("assets"), false);
+    }
+
+    @Test
     void a_token_is_short_and_fits_anywhere() {
         Appended appended =
                 new Appended(EntityRef.of("asset", "42"), List.of(new Appended.Id(uuid(), 7)), Set.of("assets"), false);

@@ -124,7 +124,10 @@ public final class Awaiting<T> {
     /** One question to the store, asked whenever there is reason to. */
     private final class Look implements Supplier<Optional<Applied>> {
         private final ChildSpec<T> child;
-        private final Appended appended;
+
+        /** Narrowed down to the event that is waited for, once that is known. */
+        private volatile Appended appended;
+
         private @Nullable Question question;
         private long ladder = FIRST_PAUSE;
         private volatile long nextCall = platform.nanoTime();
@@ -142,7 +145,7 @@ public final class Awaiting<T> {
                 Wait wait = ears.waits().begin(child.name(), appended);
                 try {
                     Optional<Applied> known = look(wait, patience);
-                    if (known.isEmpty() && left(end) > 0) {
+                    if (known.isEmpty() && left(end) > 0 && wait.version() == appended.version()) {
                         platform.await(wait.done(), Math.min(pause(), left(end)));
                         known = wait.done().getNow(Optional.empty());
                     }
@@ -201,6 +204,7 @@ public final class Awaiting<T> {
                 question = known;
             }
             Optional<Applied> answer = known.ask(layout);
+            appended = new Appended(appended.entity(), List.of(known.awaited()), appended.streams(), false);
             if (answer.isEmpty()) {
                 isTold = awaited(layout).filter(this::callsOwner).isPresent();
             }

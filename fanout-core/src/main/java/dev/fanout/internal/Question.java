@@ -10,38 +10,43 @@ import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import java.util.Optional;
-import java.util.UUID;
 
 /**
- * What has become of one event for one child, as the store knows it. A filter leaves no trace there of what it kept out, so the
- * event itself is read, once, and shown to the filters on its way: this process knows them, whoever runs the child.
+ * What has become of an append for one child, as the store knows it. A filter leaves no trace there of what it kept out, so the
+ * event itself is read, once, and shown to the filters on its way: this process knows them, whoever runs the child. Of several events, the last that
+ * passes is the one to wait for.
  */
 final class Question {
 
     private final Store<?> store;
     private final Way way;
     private final EntityRef entity;
-    private final long version;
-    private final UUID id;
+    private final long first;
+    private Appended.Id awaited;
     private boolean passes;
 
     Question(Store<?> store, Way way, Appended appended) {
         this.store = store;
         this.way = way;
         this.entity = appended.entity();
-        this.version = appended.version();
-        this.id = appended.last().event();
+        this.first = appended.events().get(0).version();
+        this.awaited = appended.last();
         this.passes = !way.hasFilters();
+    }
+
+    /** The event that is waited for, as far as is known. */
+    Appended.Id awaited() {
+        return awaited;
     }
 
     /** Asks; empty if nothing is known yet. */
     Optional<Applied> ask(Layout layout) {
         Optional<Gate> gate = gate(way.links().get(0), layout);
-        if (gate.isPresent() && gate.get().version() >= version) {
-            return Optional.of(isThere() ? Applied.APPLIED : Applied.FILTERED);
-        }
-        if (isFiltered()) {
+        if (!hasReached(gate) && isFiltered()) {
             return Optional.of(Applied.FILTERED);
+        }
+        if (hasReached(gate)) {
+            return Optional.of(isThere() ? Applied.APPLIED : Applied.FILTERED);
         }
         if (gate.map(Gate::parked).orElse(false) || isParkedOnTheWay(layout)) {
             return Optional.of(Applied.PARKED);
@@ -50,6 +55,10 @@ final class Question {
                 .flatMap(layout::filling)
                 .filter(this::isFilling)
                 .map(rebuild -> Applied.REBUILDING);
+    }
+
+    private boolean hasReached(Optional<Gate> gate) {
+        return gate.isPresent() && gate.get().version() >= awaited.version();
     }
 
     /** What this node saw last may be over. */
@@ -67,9 +76,9 @@ final class Question {
     /** A version that was rolled back is given to the next event, which may be anybody's. What history has forgotten was there. */
     private boolean isThere() {
         return store.log()
-                .event(entity, version)
+                .event(entity, awaited.version())
                 .map(Event::id)
-                .filter(other -> !other.equals(id))
+                .filter(other -> !other.equals(awaited.event()))
                 .isEmpty();
     }
 
@@ -78,12 +87,22 @@ final class Question {
             return false;
         }
         // not there yet if the caller's transaction has not committed
-        Optional<Event> event = store.log().event(entity, version);
+        Optional<Event> event = store.log().event(entity, awaited.version());
         if (event.isEmpty()) {
             return false;
         }
-        passes = way.links().stream().allMatch(link -> passes(link, event.get()));
+        passes = passes(event.get());
+        boolean isOurs = event.get().id().equals(awaited.event());
+        for (long version = awaited.version() - 1; !passes && isOurs && version >= first; version--) {
+            Optional<Event> earlier = store.log().event(entity, version).filter(this::passes);
+            earlier.ifPresent(one -> awaited = new Appended.Id(one.id(), one.version()));
+            passes = earlier.isPresent();
+        }
         return !passes;
+    }
+
+    private boolean passes(Event event) {
+        return way.links().stream().allMatch(link -> passes(link, event));
     }
 
     /** Where a filter fails, the child's cursor decides. */
@@ -101,7 +120,7 @@ final class Question {
                 .skip(1)
                 .filter(link -> !link.passing().isAll())
                 .anyMatch(link -> gate(link, layout)
-                        .filter(gate -> gate.parked() && gate.version() < version)
+                        .filter(gate -> gate.parked() && gate.version() < awaited.version())
                         .isPresent());
     }
 }

@@ -122,9 +122,9 @@ final class Application {
             Append append = random();
             Optional<Appended> appended = rules.append(node, tx, append, Integer.toString(appends));
             if (appended.isPresent()) {
-                String lastType =
-                        append.events().get(append.events().size() - 1).type();
-                written.add(new Written(appended.get(), lastType));
+                written.add(new Written(
+                        appended.get(),
+                        append.events().stream().map(event -> event.type()).toList()));
                 left--;
             } else if (++refusals > 5) {
                 left = 0;

@@ -7,6 +7,8 @@ import dev.fanout.testkit.simulation.Attached.Story;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
 
 /**
  * Those who have written something, and wait for a child to have it before they read, in that process or in another. One at a time:
@@ -29,7 +31,7 @@ final class Readers {
     }
 
     /** What was committed. */
-    record Written(Appended appended, String lastType) {}
+    record Written(Appended appended, List<String> types) {}
 
     /** Who has written it waits for it at once, or comes back with what he wrote some time ago. */
     void wrote(Written what) {
@@ -105,12 +107,22 @@ final class Readers {
             return switch (answer) {
                 case APPLIED ->
                     stories().stream()
-                            .anyMatch(story -> story.reached >= what.appended().version());
+                            .anyMatch(story -> story.reached
+                                    >= lastWanted().orElse(what.appended().version()));
                 case PARKED -> stories().stream().anyMatch(story -> story.wasParked);
-                case FILTERED -> !what.appended().streams().contains(child.root()) || !child.wants(what.lastType());
+                case FILTERED ->
+                    !what.appended().streams().contains(child.root())
+                            || lastWanted().isEmpty();
                 case REBUILDING -> attachments().stream().anyMatch(Attached::isFilled);
                 case TIMED_OUT -> !calm;
             };
+        }
+
+        private OptionalLong lastWanted() {
+            return IntStream.range(0, what.types().size())
+                    .filter(n -> child.wants(what.types().get(n)))
+                    .mapToLong(n -> what.appended().events().get(n).version())
+                    .max();
         }
 
         private List<Attached> attachments() {

@@ -9,6 +9,7 @@ import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.Fanout;
+import dev.fanout.Filter;
 import dev.fanout.Reads;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -21,6 +22,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Waiting for a child, mostly one that runs in another process. In virtual time a look that nobody asked for is seen: it comes at the next
@@ -150,6 +153,25 @@ class WaitingTest {
                 .hasMessageContainingAll("misspelt", "late");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void of_several_events_the_last_that_passes_the_filter_is_waited_for(boolean elsewhere) throws Exception {
+        fresh(1, elsewhere ? this::cluster : this::alone);
+        Reads reads = Reads.of(api, "late", Duration.ZERO);
+        Append three = Append.to("asset", "1").event("seen", 1).event("made", 2).event("seen", 3);
+        Appended appended = api.inTransaction(tx -> api.append(tx, three));
+        long begun = time.nanoTime();
+        assertThat(read(reads, appended.token())).isEqualTo("primary");
+        assertThat(api.awaitApplied("late", appended, LONG)).isEqualTo(Applied.APPLIED);
+        assertThat(Duration.ofNanos(time.nanoTime() - begun)).isLessThan(DELAY.plusMillis(100));
+        assertThat(late.versionsOf("1")).containsExactly(2L);
+        assertThat(read(reads, appended.token())).isEqualTo("derived");
+
+        Append none = Append.to("asset", "1").event("seen", 4).event("seen", 5);
+        assertThat(api.awaitApplied("late", api.inTransaction(tx -> api.append(tx, none)), LONG))
+                .isEqualTo(Applied.FILTERED);
+    }
+
     private static String read(Reads reads, String token) throws Exception {
         return reads.fresh(token, () -> "derived", () -> "primary");
     }
@@ -206,7 +228,12 @@ class WaitingTest {
                         "assets", s -> s.entities("asset").partitions(2))
                 .stream("orders", s -> s.entities("order"))
                 .child("soon", c -> c.of("assets").projection(new Deliveries()))
-                .child("late", c -> c.of("assets").delay(DELAY).projection(late))
+                .child(
+                        "late",
+                        c -> c.of("assets")
+                                .delay(DELAY)
+                                .filter(Filter.type("made"))
+                                .projection(late))
                 .child("orders", c -> c.of("orders").projection(new Deliveries()))
                 .build();
     }

@@ -27,13 +27,11 @@ enum BrokenEngine {
                     + ".running(), look.next()), full);"),
 
     ACKNOWLEDGED_BEFORE_THE_EFFECT(
-            0, "a slab is acknowledged whatever the projection said", "dev.fanout.internal.cursor.Delivery", """
-                        Answers answers = handler.call(eventsOf(events), projection::apply);
-                        plan.settle(events, answers.outcomes());
-            """, """
-                        Answers answers = handler.call(eventsOf(events), projection::apply);
-                        plan.settle(events, events.stream().map(event -> Outcome.applied()).toList());
-            """),
+            0,
+            "a slab is acknowledged whatever the projection said",
+            "dev.fanout.internal.cursor.ForeignDelivery",
+            "group.answers().outcomes()",
+            "group.events().stream().map(event -> Outcome.applied()).toList()"),
 
     CURSOR_BEFORE_THE_ACKNOWLEDGEMENT(
             0,
@@ -111,7 +109,7 @@ enum BrokenEngine {
             "a later event of a parked entity is delivered",
             "dev.fanout.internal.cursor.SlabPlan",
             "} else if (gate.parked()) {",
-            "} else if (gate.parked() && held.contains(entity)) {"),
+            "} else if (gate.parked() && held.test(record)) {"),
 
     REQUEUED_OUTSIDE_THE_LOOP(
             646,
@@ -206,8 +204,8 @@ enum BrokenEngine {
             12,
             "who waits is told that an event is applied when the one before it is",
             "dev.fanout.internal.Question",
-            "if (gate.isPresent() && gate.get().version() >= version) {",
-            "if (gate.isPresent() && gate.get().version() >= version - 1) {"),
+            "gate.get().version() >= awaited.version();",
+            "gate.get().version() >= awaited.version() - 1;"),
 
     ASKED_AT_ONCE_AGAIN(
             95,
