@@ -200,7 +200,8 @@ public final class Awaiting<T> {
                 if (!mayCome(way, layout)) {
                     return Optional.of(Applied.FILTERED);
                 }
-                known = new Question(engine.store(), way, appended);
+                known = new Question(
+                        engine.store(), way, appended, engine.parts().settings().handlerTimeout());
                 question = known;
             }
             Optional<Applied> answer = known.ask(layout);

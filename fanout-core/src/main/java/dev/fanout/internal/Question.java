@@ -6,10 +6,13 @@ import dev.fanout.Applied;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.internal.Way.Link;
+import dev.fanout.internal.cursor.Watch;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * What has become of an append for one child, as the store knows it. A filter leaves no trace there of what it kept out, so the
@@ -20,14 +23,16 @@ final class Question {
 
     private final Store<?> store;
     private final Way way;
+    private final Duration timeout;
     private final EntityRef entity;
     private final long first;
     private Appended.Id awaited;
     private boolean passes;
 
-    Question(Store<?> store, Way way, Appended appended) {
+    Question(Store<?> store, Way way, Appended appended, Duration timeout) {
         this.store = store;
         this.way = way;
+        this.timeout = timeout;
         this.entity = appended.entity();
         this.first = appended.events().get(0).version();
         this.awaited = appended.last();
@@ -42,15 +47,16 @@ final class Question {
     /** Asks; empty if nothing is known yet. */
     Optional<Applied> ask(Layout layout) {
         Optional<Gate> gate = gate(way.links().get(0), layout);
+        if (!hasReached(gate) && (gate.map(Gate::parked).orElse(false) || isParkedOnTheWay(layout))) {
+            return Optional.of(Applied.PARKED);
+        }
         if (!hasReached(gate) && isFiltered()) {
             return Optional.of(Applied.FILTERED);
         }
         if (hasReached(gate)) {
             return Optional.of(isThere() ? Applied.APPLIED : Applied.FILTERED);
         }
-        if (gate.map(Gate::parked).orElse(false) || isParkedOnTheWay(layout)) {
-            return Optional.of(Applied.PARKED);
-        }
+
         return layout.attachment(way.links().get(0).child())
                 .flatMap(layout::filling)
                 .filter(this::isFilling)
@@ -106,10 +112,11 @@ final class Question {
     }
 
     /** Where a filter fails, the child's cursor decides. */
-    private static boolean passes(Link link, Event event) {
-        try {
-            return link.passing().test(event);
-        } catch (RuntimeException failure) {
+    private boolean passes(Link link, Event event) {
+        Predicate<Event> function = link.passing().function();
+        try (Watch watch = Watch.unreported(store.platform(), timeout)) {
+            return link.passing().passesWords(event) && (function == null || watch.test(function, event));
+        } catch (Throwable failure) {
             return true;
         }
     }

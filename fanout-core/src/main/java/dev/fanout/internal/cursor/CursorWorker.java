@@ -128,7 +128,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
         this.ledger = new Ledger<>(lease, attachment, partition.partition(), sources.cursors(), settings.slabRecords());
         this.delivery =
                 drive.delivery(attachment.child(), sources, handler, ledger, () -> ownership.holds(lease), platform);
-        this.sieve = new Sieve(drive.passing(), handler);
+        this.sieve = new Sieve(drive.passing(), handler, sources.isPaged());
         this.replay = new Replay<>(
                 attachment,
                 partition.partition(),
@@ -185,7 +185,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
     public void grown() {
         Pause known = sleep;
         // nothing that comes now is due before what it sleeps for
-        if (known == null || known.left(platform.nanoTime()).isZero()) {
+        if (known == null || known.isOver(platform.nanoTime())) {
             signal.run();
         }
     }
@@ -231,7 +231,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
                 forget();
             }
             Pause turn = replaying;
-            if ((turn == null || !turn.left(platform.nanoTime()).isZero()) && asked.getAndSet(false)) {
+            if ((turn == null || !turn.isOver(platform.nanoTime())) && asked.getAndSet(false)) {
                 return replay();
             }
             replaying = null;

@@ -52,7 +52,7 @@ public record Drive<T>(
         Projection foreign = spec.projection();
         if (foreign == null) {
             return new TransactionalDelivery<>(
-                    name, Objects.requireNonNull(spec.transactional()), handler, sources.cursors());
+                    name, Objects.requireNonNull(spec.transactional()), handler, sources.cursors(), platform);
         }
         return new ForeignDelivery<>(foreign, spec.concurrency(), handler, owned, platform);
     }

@@ -102,6 +102,15 @@ final class Examination {
     }
 
     private Sieve.Sifted sift(List<LogRecord> records) {
+        if (sieve.defersParked()) {
+            // MUST NOT be shown what is parked: it may be what hangs, and what has a row ahead of the cursor is counted
+            // as parked
+            gatesOf(records).forEach((entity, gate) -> {
+                if (gate.parked()) {
+                    still.put(entity, 0L);
+                }
+            });
+        }
         Sieve.Sifted sifted = sieve.sift(records, settled, still.keySet());
         sifted.failures()
                 .forEach(one -> still.put(one.record().entityNo(), one.record().position()));
@@ -117,6 +126,7 @@ final class Examination {
         if (sifted.failures().isEmpty()) {
             return;
         }
+
         Map<Long, Gate> gates = gatesOf(sifted.examined());
         Set<Long> withEarlier = plan.left().stream().map(SlabPlan.Due::entityNo).collect(Collectors.toSet());
         for (Sieve.Failed one : sifted.failures()) {

@@ -42,19 +42,20 @@ record ForeignDelivery<T>(
     }
 
     private List<Handed> together(List<Due> events) {
+        long begun = platform.nanoTime();
         Handed all = call(events);
         return all.answers().whole() && events.size() > 1 && SlabPlan.isOneEntity(events)
-                ? oneByOne(events)
+                ? oneByOne(events, Pause.forParts(begun, platform.nanoTime()))
                 : List.of(all);
     }
 
     /** So that the event that is at fault is the one that is blamed. */
-    private List<Handed> oneByOne(List<Due> events) {
+    private List<Handed> oneByOne(List<Due> events, Pause time) {
         List<Handed> handed = new ArrayList<>();
         for (int i = 0; i < events.size() && owned.getAsBoolean(); i++) {
             Handed one = call(events.subList(i, i + 1));
             handed.add(one);
-            if (one.answers().refusal() != null) {
+            if (one.answers().refusal() != null || time.isOver(platform.nanoTime())) {
                 break;
             }
         }

@@ -7,15 +7,32 @@ package dev.fanout.internal.cursor;
 public final class Health {
 
     private long successes;
+    private long alarms;
     private boolean suspect;
 
     /** Nothing has been tried. */
     public Health() {}
 
-    /** Notes that what the child drives took something. */
-    synchronized void succeeded() {
-        successes++;
-        suspect = false;
+    /** Notes that an entity has begun to fail. */
+    synchronized void alarmed() {
+        alarms++;
+    }
+
+    /** How often one has. */
+    synchronized long alarms() {
+        return alarms;
+    }
+
+    /**
+     * Notes that what the child drives took something. A call that began before the last alarm does not prove that it works since.
+     *
+     * @param alarmsBefore {@link #alarms()} when the call began
+     */
+    synchronized void succeeded(long alarmsBefore) {
+        if (alarms == alarmsBefore) {
+            successes++;
+            suspect = false;
+        }
     }
 
     /** Whether something new has failed, and nothing succeeded after that. */

@@ -102,7 +102,9 @@ public final class Held {
         Failing known = failing.computeIfAbsent(
                 record.entityNo(), first -> new Failing(record, now, health.successes(), refusal));
         known.record = record;
-        known.attempts++;
+        if (known.attempts++ == 0) {
+            health.alarmed();
+        }
         known.faults += health.isAtFault(known.successesBefore) ? 1 : 0;
         known.refusal = refusal;
         known.triedAt = now;
@@ -110,9 +112,14 @@ public final class Held {
         return known.attempts;
     }
 
-    /** Notes that an event of an entity succeeded. */
-    public void succeeded(long entity) {
-        health.succeeded();
+    /** To be noted before a call, for {@link #succeeded}. */
+    public long alarms() {
+        return health.alarms();
+    }
+
+    /** Notes that an event of an entity succeeded, in a call that began after so many {@link #alarms()}. */
+    public void succeeded(long entity, long alarmsBefore) {
+        health.succeeded(alarmsBefore);
         failing.remove(entity);
     }
 

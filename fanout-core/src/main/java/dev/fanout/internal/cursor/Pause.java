@@ -3,8 +3,22 @@ package dev.fanout.internal.cursor;
 
 import java.time.Duration;
 
-/** A time in which nothing is worth while, whatever is published meanwhile. */
+/** A stretch of time on the platform's clock. */
 record Pause(long begun, Duration length) {
+
+    private static final long SECOND = Duration.ofSeconds(1).toNanos();
+
+    /**
+     * For how long the parts of what has failed as a whole are tried one by one: a second, or as long as it took to fail. Then what is
+     * settled is written, a close is noticed, and the rest is tried together again.
+     */
+    static Pause forParts(long wholeBegun, long now) {
+        return new Pause(now, Duration.ofNanos(Math.max(SECOND, now - wholeBegun)));
+    }
+
+    boolean isOver(long now) {
+        return left(now).isZero();
+    }
 
     Duration left(long now) {
         Duration left = length.minusNanos(now - begun);

@@ -91,6 +91,7 @@ final class Round<T> {
         if (plan.due().isEmpty()) {
             return;
         }
+        long begun = platform.nanoTime();
         List<Due> tried = new ArrayList<>();
         boolean isSettled = true;
         while (refusal == null && isSettled && owned.getAsBoolean() && shares.hasNext()) {
@@ -102,13 +103,13 @@ final class Round<T> {
         }
         if (refusal != null) {
             // only now: what takes long to fail must not take the others' time too
-            oneByOne(tried, platform.nanoTime());
+            oneByOne(tried, Pause.forParts(begun, platform.nanoTime()));
         }
     }
 
-    private void oneByOne(List<Due> tried, long begun) throws Exception {
+    private void oneByOne(List<Due> tried, Pause time) throws Exception {
         for (List<Due> entity : entities(tried)) {
-            if (isHopeless(begun)) {
+            if (mustEnd(time)) {
                 return;
             }
             hand(entity);
@@ -119,15 +120,16 @@ final class Round<T> {
                 .toList();
         // whether a single event is broken, or all is, only others can tell
         for (List<Due> entity : entities(left)) {
-            if (succeeded || isHopeless(begun)) {
+            if (succeeded || mustEnd(time)) {
                 return;
             }
             hand(entity.subList(0, 1));
         }
     }
 
-    private boolean isHopeless(long begun) {
-        return isOver() || !owned.getAsBoolean() || (!succeeded && platform.nanoTime() - begun > PROBING);
+    private boolean mustEnd(Pause time) {
+        long now = platform.nanoTime();
+        return isOver() || !owned.getAsBoolean() || (succeeded ? time.isOver(now) : now - time.begun() > PROBING);
     }
 
     /** In a different order each time, so that a probe that stops early meets all of them in the end. */
@@ -150,11 +152,12 @@ final class Round<T> {
 
     private void hand(List<Due> events) throws Exception {
         handed += events.size();
+        long alarms = held.alarms();
         long begun = platform.nanoTime();
         List<Handed> groups = delivery.hand(plan, events, steps);
         worked += platform.nanoTime() - begun;
         // MUST come before any failure: a call that ran beside one does not prove that the store was up after it
-        groups.forEach(group -> group.events().stream().filter(plan::isSettled).forEach(this::flows));
+        groups.forEach(group -> group.events().stream().filter(plan::isSettled).forEach(one -> flows(one, alarms)));
         for (Handed group : groups) {
             judge(group);
         }
@@ -182,8 +185,13 @@ final class Round<T> {
         }
     }
 
-    private void flows(Due one) {
+    /** A projection may skip an event without asking its store. */
+    private void flows(Due one, long alarms) {
         succeeded = true;
-        held.succeeded(one.entityNo());
+        if (plan.fate(one.index()) == Fate.SKIPPED) {
+            held.drop(one.entityNo());
+        } else {
+            held.succeeded(one.entityNo(), alarms);
+        }
     }
 }

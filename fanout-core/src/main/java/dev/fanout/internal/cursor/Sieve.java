@@ -20,16 +20,19 @@ final class Sieve {
 
     private final Passing passing;
     private final Handler handler;
+    private final boolean ofHistory;
 
     /**
      * Makes the sieve of a child's partition.
      *
      * @param passing the filter
      * @param handler watches over the function
+     * @param ofHistory whether the records are a rebuild's
      */
-    Sieve(Passing passing, Handler handler) {
+    Sieve(Passing passing, Handler handler, boolean ofHistory) {
         this.passing = passing;
         this.handler = handler;
+        this.ofHistory = ofHistory;
     }
 
     /**
@@ -49,6 +52,14 @@ final class Sieve {
      * @param failures those that the filter failed for, at most one of an entity
      */
     record Sifted(List<LogRecord> examined, List<Failed> failures) {}
+
+    /**
+     * Whether what queues up behind a parked event is left to be shown when it is requeued. Not so in a history: the filters of the
+     * child's parents are asked there, and never again.
+     */
+    boolean defersParked() {
+        return !passing.isAll() && !ofHistory;
+    }
 
     /**
      * Shows records.

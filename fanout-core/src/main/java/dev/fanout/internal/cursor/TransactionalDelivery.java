@@ -8,6 +8,7 @@ import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
+import dev.fanout.spi.Platform;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,16 +32,24 @@ final class TransactionalDelivery<T> implements Delivery<T> {
     private final TransactionalProjection<T> projection;
     private final Handler handler;
     private final Cursors<T> cursors;
+    private final Platform platform;
 
-    TransactionalDelivery(String child, TransactionalProjection<T> projection, Handler handler, Cursors<T> cursors) {
+    TransactionalDelivery(
+            String child,
+            TransactionalProjection<T> projection,
+            Handler handler,
+            Cursors<T> cursors,
+            Platform platform) {
         this.child = child;
         this.projection = projection;
         this.handler = handler;
         this.cursors = cursors;
+        this.platform = platform;
     }
 
     @Override
     public List<Handed> hand(SlabPlan plan, List<Due> events, Steps steps) throws Exception {
+        long begun = platform.nanoTime();
         Attempt attempt = new Attempt(plan, events, steps);
         RuntimeException spoilt = attempt.run();
         if (spoilt != null) {
@@ -48,17 +57,17 @@ final class TransactionalDelivery<T> implements Delivery<T> {
         }
         boolean isAnyOfThem = spoilt != null || attempt.isWhole();
         if (isAnyOfThem && SlabPlan.isOneEntity(events) && events.size() > 1) {
-            return oneByOne(plan, events, steps);
+            return oneByOne(plan, events, steps, Pause.forParts(begun, platform.nanoTime()));
         }
         return spoilt == null ? attempt.handed : List.of(new Handed(events, Answers.failed(spoilt)));
     }
 
     /** So that the event that is at fault is the one that is blamed. */
-    private List<Handed> oneByOne(SlabPlan plan, List<Due> events, Steps steps) throws Exception {
+    private List<Handed> oneByOne(SlabPlan plan, List<Due> events, Steps steps, Pause time) throws Exception {
         List<Handed> handed = new ArrayList<>();
         for (Due event : events) {
             handed.addAll(hand(plan, List.of(event), steps));
-            if (!plan.isSettled(event)) {
+            if (!plan.isSettled(event) || time.isOver(platform.nanoTime())) {
                 break;
             }
         }

@@ -27,7 +27,7 @@ public final class Watch implements AutoCloseable {
     private final Platform platform;
     private final Duration timeout;
     private final Supplier<Duration> patience;
-    private final Reports reports;
+    private final @Nullable Reports reports;
     private final Thread thread = Thread.currentThread();
 
     private boolean running;
@@ -53,11 +53,16 @@ public final class Watch implements AutoCloseable {
      * @param patience how much longer it may leave what it holds as idle as it does now
      * @param reports hears of a call that does not end
      */
-    Watch(Platform platform, Duration timeout, Supplier<Duration> patience, Reports reports) {
+    Watch(Platform platform, Duration timeout, Supplier<Duration> patience, @Nullable Reports reports) {
         this.platform = platform;
         this.timeout = timeout;
         this.patience = patience;
         this.reports = reports;
+    }
+
+    /** Watches the calling thread where no partition waits for it, so that there is nothing to report. */
+    public static Watch unreported(Platform platform, Duration timeout) {
+        return new Watch(platform, timeout, () -> FOREVER, null);
     }
 
     /** A call begins. */
@@ -83,7 +88,7 @@ public final class Watch implements AutoCloseable {
     synchronized boolean end() {
         running = false;
         Thread.interrupted();
-        if (told) {
+        if (told && reports != null) {
             reports.returned(Duration.ofNanos(platform.nanoTime() - begun));
         }
         return interrupted;
@@ -148,10 +153,11 @@ public final class Watch implements AutoCloseable {
     private void act(long elapsed) {
         if (!interrupted) {
             interrupt();
-        } else {
+        } else if (reports != null) {
+            Reports to = reports;
             told = true;
             // the timer's thread is everybody's, and who listens is user code
-            platform.execute(() -> reports.hangs(Duration.ofNanos(elapsed)));
+            platform.execute(() -> to.hangs(Duration.ofNanos(elapsed)));
         }
         while (due <= elapsed) {
             due = due > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : 2 * due;

@@ -54,7 +54,7 @@ final class Trouble {
     }
 
     void succeeded(long entity) {
-        held.succeeded(entity);
+        held.succeeded(entity, held.alarms());
         inARow = 0;
         probed = 0;
         outages = 0;

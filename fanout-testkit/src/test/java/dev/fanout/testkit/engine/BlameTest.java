@@ -3,14 +3,22 @@ package dev.fanout.testkit.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.Appended;
+import dev.fanout.Applied;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
+import dev.fanout.internal.append.Partitioner;
+import dev.fanout.spi.Layout;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,6 +30,12 @@ class BlameTest extends FailingScene {
 
     /** Takes all of a slab, or nothing. */
     private final class Bulk implements Projection {
+        private final Consumer<List<Event>> before;
+
+        Bulk(Consumer<List<Event>> before) {
+            this.before = before;
+        }
+
         @Override
         public Outcome apply(Event event) {
             return deliveries.apply(event);
@@ -29,7 +43,7 @@ class BlameTest extends FailingScene {
 
         @Override
         public List<Outcome> apply(List<Event> slab) {
-            slab.forEach(BlameTest.this::check);
+            before.accept(slab);
             return slab.stream().map(this::apply).toList();
         }
     }
@@ -44,18 +58,24 @@ class BlameTest extends FailingScene {
     @ParameterizedTest
     @ValueSource(ints = {1, 4})
     void what_precedes_a_broken_event_is_delivered_where_a_slab_fails_as_a_whole(int concurrency) {
-        start(c -> c.of("assets").projection(new Bulk()).concurrency(concurrency));
+        start(c -> c.of("assets")
+                .projection(new Bulk(slab -> slab.forEach(this::check)))
+                .concurrency(concurrency));
         assertOnlyThePoisonStopsItsEntity();
     }
 
     @Test
     void what_precedes_an_event_that_the_filter_fails_for_is_delivered() {
-        fanout = Fanout.builder(database.connect(time)).stream("assets", s -> s.entities("asset"))
+        startWith(this::check);
+        assertOnlyThePoisonStopsItsEntity();
+    }
+
+    private void startWith(Predicate<Event> filter) {
+        fanout = Fanout.builder(database.connect(time.another())).stream("assets", s -> s.entities("asset"))
                 .child("search", c -> plain(c).filter("picky"))
-                .filter("picky", this::check)
+                .filter("picky", filter)
                 .build();
         fanout.start();
-        assertOnlyThePoisonStopsItsEntity();
     }
 
     private void assertOnlyThePoisonStopsItsEntity() {
@@ -121,5 +141,97 @@ class BlameTest extends FailingScene {
         time.passUntil(() -> parked().size() == 2, Duration.ofMinutes(10));
         assertThat(versionsOf("good")).containsExactly(1L);
         assertDrained();
+    }
+
+    @Test
+    void a_call_of_another_partition_that_began_before_a_failure_does_not_prove_that_the_store_is_up() {
+        fanout = Fanout.builder(database.connect(time)).stream(
+                        "assets", s -> s.entities("asset").partitions(4))
+                .child("search", this::plain)
+                .build();
+        fanout.start();
+        deliveries.answer(event -> {
+            if (down) {
+                throw new IllegalStateException("down");
+            }
+            down = true;
+            append(inAnotherPartitionThan("slow"));
+            time.pass(Duration.ofMillis(300));
+            return Outcome.applied();
+        });
+        append("slow");
+        time.pass(Duration.ofMinutes(1));
+        assertThat(deliveries.count()).isGreaterThan(Settings.defaults().attempts());
+        assertThat(parked()).isEmpty();
+    }
+
+    private String inAnotherPartitionThan(String id) {
+        Layout.Stream stream = database.connect(time.another()).leases().survey().layout().stream("assets")
+                .orElseThrow();
+        return Stream.of("a", "b", "c", "d", "e")
+                .filter(other ->
+                        Partitioner.partition(entity(other), stream) != Partitioner.partition(entity(id), stream))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void an_event_that_is_skipped_does_not_prove_that_the_store_is_up() {
+        start(this::plain);
+        deliveries.answer(event -> event.entity().id().equals("foreign")
+                ? Outcome.skip("not mine")
+                : Outcome.failed(new IllegalStateException("down")));
+        appendToEach(3);
+        keepAppending(60, "foreign");
+        assertThat(parked()).isEmpty();
+    }
+
+    @Test
+    void what_queues_up_behind_a_parked_event_is_not_shown_to_the_filter_that_may_hang_for_it() {
+        List<Event> shown = new ArrayList<>();
+        startWith(event -> shown.add(event) && passesUnlessE1(event));
+        park("e1");
+        shown.clear();
+        Appended later = append("e1");
+        time.pass(Duration.ofSeconds(1));
+        assertThat(fanout.awaitApplied("search", later, HOUR)).isEqualTo(Applied.PARKED);
+        assertThat(shown).isEmpty();
+        assertDrained();
+    }
+
+    @Test
+    void what_was_parked_ahead_of_the_cursor_is_counted_so_under_a_filter_that_has_changed() {
+        startWith(event -> true);
+        deliveries.answer(event -> event.entity().id().equals("e1")
+                ? Outcome.park("no")
+                : Outcome.failed(new IllegalStateException("held")));
+        appendToEach(2);
+        time.passUntil(() -> !parked().isEmpty(), HOUR);
+        fanout.close();
+
+        startWith(event -> false);
+        time.pass(Duration.ofSeconds(20));
+        assertDrained();
+        requeue();
+        time.pass(Duration.ofSeconds(3));
+        assertThat(status().filtered()).isEqualTo(2);
+        assertDrained();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 100})
+    void a_slab_that_failed_once_is_not_all_delivered_in_single_calls(int entities) {
+        List<Integer> calls = new ArrayList<>();
+        start(c -> c.of("assets").projection(new Bulk(slab -> {
+            calls.add(slab.size());
+            time.pass(Duration.ofMillis(100));
+            assertThat(calls).as("the first call fails").hasSizeGreaterThan(1);
+        })));
+        for (int i = 0; i < 100; i++) {
+            append("e" + i % entities);
+        }
+        time.pass(Duration.ofSeconds(20));
+        assertThat(applied()).isEqualTo(100);
+        assertThat(calls).startsWith(100, 1).hasSizeLessThan(20);
     }
 }

@@ -3,11 +3,13 @@ package dev.fanout.testkit.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds.Option;
@@ -103,6 +105,31 @@ class BrokenSlabTest {
 
         assertThat(shelf.copy(1).told()).isNotEmpty();
         assertThat(shelf.serving).isZero();
+    }
+
+    @Test
+    void a_rebuild_parks_nothing_behind_a_broken_event_that_a_parent_keeps_out() throws Exception {
+        Shelf shelf = new Shelf();
+        fanout = Fanout.builder(store).settings(Settings.defaults().slabRecords(SLAB)).stream(
+                        "assets", s -> s.entities("asset"))
+                .stream("copies", s -> s)
+                .child("parent", c -> c.of("assets").filter(Filter.type("changed")).stream("copies"))
+                .child("child", c -> c.of("copies").selfGated(shelf))
+                .build();
+        fanout.start();
+        FailingScene.appendTo(fanout, "bad");
+        for (int i = 0; i < 3 * SLAB; i++) {
+            fanout.inTransaction(
+                    tx -> fanout.append(tx, Append.to("asset", "bad").event("secret", null)));
+        }
+        time.pass(Duration.ofSeconds(10));
+        shelf.answer(event -> Outcome.park("bad"));
+        fanout.rebuilds().start("child");
+        time.pass(Duration.ofSeconds(10));
+        shelf.answer(event -> Outcome.applied());
+        fanout.children().requeue("child");
+        time.pass(Duration.ofSeconds(10));
+        assertThat(shelf.contents()).containsEntry("bad", List.of(1L));
     }
 
     private void assertOthersPass() {

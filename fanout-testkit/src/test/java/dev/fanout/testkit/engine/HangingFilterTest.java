@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Append;
+import dev.fanout.Appended;
+import dev.fanout.Applied;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -63,6 +66,24 @@ class HangingFilterTest extends ThreadedScene {
         append(fanout, change("b", "twice"));
         awaitDrained(fanout);
         assertThat(seen).containsSubsequence("twice 1", "twice 2");
+    }
+
+    @Test
+    void a_filter_that_is_asked_for_somebody_who_waits_is_interrupted_too_and_may_throw_anything() throws Exception {
+        CountDownLatch interrupted = new CountDownLatch(1);
+        Fanout<MemoryTransaction> idle =
+                keep(Fanout.builder(database.connect()).stream("assets", s -> s.entities("asset"))
+                        .filter("hangs", event -> {
+                            ShelfScene.hold(endless);
+                            interrupted.countDown();
+                            throw new StackOverflowError();
+                        })
+                        .child("slow", c -> c.of("assets").filter("hangs").projection(this::apply))
+                        .settings(Settings.defaults().handlerTimeout(Duration.ofMillis(100)))
+                        .build());
+        Appended appended = append(idle, change("a", "1"));
+        assertThat(idle.awaitApplied("slow", appended, Duration.ofSeconds(1))).isEqualTo(Applied.TIMED_OUT);
+        assertThat(interrupted.await(20, TimeUnit.SECONDS)).isTrue();
     }
 
     private boolean passes(Event event) throws IllegalStateException {
