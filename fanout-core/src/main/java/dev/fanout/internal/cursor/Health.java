@@ -6,16 +6,16 @@ package dev.fanout.internal.cursor;
  */
 public final class Health {
 
-    private long successes;
+    private long proven;
     private long alarms;
     private boolean suspect;
 
     /** Nothing has been tried. */
     public Health() {}
 
-    /** Notes that an entity has begun to fail. */
-    synchronized void alarmed() {
-        alarms++;
+    /** Notes that an entity has begun to fail; returns the number of that alarm. */
+    synchronized long alarm() {
+        return ++alarms;
     }
 
     /** How often one has. */
@@ -24,15 +24,13 @@ public final class Health {
     }
 
     /**
-     * Notes that what the child drives took something. A call that began before the last alarm does not prove that it works since.
+     * Notes that what the child drives took something. A call that began before an alarm does not prove that it works since.
      *
      * @param alarmsBefore {@link #alarms()} when the call began
      */
     synchronized void succeeded(long alarmsBefore) {
-        if (alarms == alarmsBefore) {
-            successes++;
-            suspect = false;
-        }
+        proven = Math.max(proven, alarmsBefore);
+        suspect = false;
     }
 
     /** Whether something new has failed, and nothing succeeded after that. */
@@ -40,20 +38,20 @@ public final class Health {
         return suspect;
     }
 
-    /** How often it did, so that one can tell later whether it has since. */
-    synchronized long successes() {
-        return successes;
+    /** Whether a call has succeeded that began after an alarm. */
+    synchronized boolean hasWorkedSince(long alarm) {
+        return proven >= alarm;
     }
 
     /**
      * Notes that an event failed. If nothing has succeeded since it first did, what the child drives may be what is broken.
      *
-     * @param successesBefore how often it had succeeded when the event first failed
+     * @param alarm the number of its first failure
      * @return whether the event is at fault: something has succeeded since it first failed, and nothing new failed after
      *     that
      */
-    synchronized boolean isAtFault(long successesBefore) {
-        suspect |= successes == successesBefore;
+    synchronized boolean isAtFault(long alarm) {
+        suspect |= !hasWorkedSince(alarm);
         return !suspect;
     }
 }

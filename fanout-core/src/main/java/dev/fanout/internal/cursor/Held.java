@@ -31,7 +31,7 @@ public final class Held {
 
     private static final class Failing {
         private final long since;
-        private final long successesBefore;
+        private final long alarm;
         private LogRecord record;
         private int attempts;
         private int faults = 1;
@@ -39,10 +39,10 @@ public final class Held {
         private long retryAt;
         private Outcome refusal;
 
-        Failing(LogRecord record, long now, long successes, Outcome refusal) {
+        Failing(LogRecord record, long now, long alarm, Outcome refusal) {
             this.record = record;
             this.since = now;
-            this.successesBefore = successes;
+            this.alarm = alarm;
             this.refusal = refusal;
         }
     }
@@ -99,13 +99,11 @@ public final class Held {
     /** Notes that an event failed, and returns how often it has. */
     public int failed(LogRecord record, Outcome refusal, long now) {
         // of a child that wants the latest only, another event may be the one that fails
-        Failing known = failing.computeIfAbsent(
-                record.entityNo(), first -> new Failing(record, now, health.successes(), refusal));
+        Failing known =
+                failing.computeIfAbsent(record.entityNo(), first -> new Failing(record, now, health.alarm(), refusal));
         known.record = record;
-        if (known.attempts++ == 0) {
-            health.alarmed();
-        }
-        known.faults += health.isAtFault(known.successesBefore) ? 1 : 0;
+        known.attempts++;
+        known.faults += health.isAtFault(known.alarm) ? 1 : 0;
         known.refusal = refusal;
         known.triedAt = now;
         known.retryAt = now + backoff.pause(known.attempts).toNanos();
@@ -158,7 +156,7 @@ public final class Held {
         if (Answers.isHopeless(one.refusal)) {
             return true;
         }
-        boolean othersSucceeded = health.successes() > one.successesBefore;
+        boolean othersSucceeded = health.hasWorkedSince(one.alarm);
         return one.faults >= settings.attempts()
                 || (cramped && othersSucceeded && one.attempts >= settings.attempts())
                 || ((alone || cramped)
