@@ -28,7 +28,7 @@ final class CopiedTable implements Projection, Generations<Projection> {
         database.execute("create table copied (generation integer, asset text, version bigint,"
                 + " primary key (generation, asset, version))");
         database.execute("create table mail (generation integer, asset text, version bigint)");
-        database.execute("create table serving (generation integer)");
+        database.execute("create table serving (generation integer primary key)");
     }
 
     /** What is in each copy that there is. */
@@ -59,7 +59,7 @@ final class CopiedTable implements Projection, Generations<Projection> {
 
     @Override
     public void activate(int generation) throws SQLException {
-        execute("insert into serving values (?)", generation);
+        execute("insert into serving values (?) on conflict do nothing", generation);
     }
 
     @Override
