@@ -6,6 +6,7 @@ import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Platform;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -29,8 +30,8 @@ final class Blame {
     private final long stale;
 
     private final Map<Long, Failure> failures = new LinkedHashMap<>();
-    /** Those since the last success that nobody was blamed for. */
-    private final Map<Long, Failure> undecided = new HashMap<>();
+    /** Those since the last success that nobody was blamed for, the oldest first. */
+    private final Map<Long, Failure> undecided = new LinkedHashMap<>();
 
     /** The lines that have failed since, or were tried during a pause, by tenant. */
     private final Map<String, Set<Long>> tried = new HashMap<>();
@@ -66,13 +67,23 @@ final class Blame {
         if (failures.size() > REMEMBERED) {
             failures.remove(failures.keySet().iterator().next());
         }
-        undecided.values().removeIf(other -> now - other.at() > stale);
+        forgetStale(now);
         boolean counts = othersSucceeded || now - since > undecidedFor;
         if (!counts) {
             undecided.put(no, failure);
             tried(item.line());
         }
         return counts;
+    }
+
+    private void forgetStale(long now) {
+        Iterator<Failure> oldest = undecided.values().iterator();
+        while (oldest.hasNext() && now - oldest.next().at() > stale) {
+            oldest.remove();
+        }
+        if (undecided.isEmpty()) {
+            tried.clear();
+        }
     }
 
     /** Whether several fail and nothing succeeds. */

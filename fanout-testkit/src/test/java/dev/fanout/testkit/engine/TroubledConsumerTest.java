@@ -192,4 +192,21 @@ class TroubledConsumerTest extends QueueScene {
         time.pass(UNDECIDED);
         assertThat(calls).hasValueBetween(4, 60);
     }
+
+    @Test
+    void nothing_dies_of_an_outage_in_which_each_call_takes_minutes_to_fail() {
+        queue.register(InstanceSpec.of("y"));
+        change("a");
+        AtomicInteger calls = new AtomicInteger();
+        queue.consume(ConsumerSpec.of(item -> {
+            if (calls.incrementAndGet() > 24) {
+                return handle(item);
+            }
+            time.pass(Duration.ofSeconds(130));
+            throw new IllegalStateException("timed out");
+        }));
+        time.passUntil(() -> handled.size() == 2, Duration.ofHours(2));
+
+        assertThat(handled).containsExactly("a/1", "a/1");
+    }
 }
