@@ -500,7 +500,7 @@
         <doclint.groups>all</doclint.groups>
       </properties>
     </profile>
-    <!-- compiles what the example needs, then runs it (its own pom says how) -->
+    <!-- compiles what the example or the benchmarks need; their own poms say how they are run -->
     <profile>
       <id>run</id>
       <properties>

@@ -76,7 +76,7 @@
                 <classpath/>
                 <argument>dev.fanout.benchmarks.Benchmarks</argument>
                 <argument>${bench.form}</argument>
-                <argument>${project.build.directory}/figures.txt</argument>
+                <argument>${project.basedir}/target/figures.txt</argument>
                 <argument>${bench.only}</argument>
               </arguments>
             </configuration>
