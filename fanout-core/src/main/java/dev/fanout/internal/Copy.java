@@ -74,7 +74,7 @@ abstract sealed class Copy<P> {
     /** Lets readers use it, once on this node. */
     synchronized void activate(IntSupplier serving) throws Exception {
         if (!serves) {
-            opened(); // a child that has had no event yet has opened none
+            opened(); // for the deliveries that follow: see openTables
             activate(store, serving);
             serves = true;
         }

@@ -6,6 +6,7 @@ import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.internal.append.Routes;
 import dev.fanout.internal.cursor.Drive;
 import dev.fanout.internal.cursor.Health;
+import dev.fanout.internal.cursor.Passing;
 import dev.fanout.internal.cursor.Routing;
 import dev.fanout.internal.queue.Lines;
 import dev.fanout.spi.Layout;
@@ -25,6 +26,7 @@ final class Drives<T> {
 
     private final Store<T> store;
     private final Parts<T> parts;
+    private final RebuildWorkers<T> rebuilds;
     private final Supplier<Layout> layout;
     private final Consumer<WakeSource> appended;
     private final Runnable strange;
@@ -45,13 +47,21 @@ final class Drives<T> {
      *
      * @param store the store
      * @param parts what is declared
+     * @param rebuilds knows the way to a child
      * @param layout what was seen last of streams
      * @param appended hears of rows that a child has put into the outbox
      * @param strange hears of an instance whose filter function this process lacks
      */
-    Drives(Store<T> store, Parts<T> parts, Supplier<Layout> layout, Consumer<WakeSource> appended, Runnable strange) {
+    Drives(
+            Store<T> store,
+            Parts<T> parts,
+            RebuildWorkers<T> rebuilds,
+            Supplier<Layout> layout,
+            Consumer<WakeSource> appended,
+            Runnable strange) {
         this.store = store;
         this.parts = parts;
+        this.rebuilds = rebuilds;
         this.layout = layout;
         this.appended = appended;
         this.strange = strange;
@@ -69,7 +79,8 @@ final class Drives<T> {
         ChildSpec<T> spec = child.spec();
         Lines lines = parts.lines(spec, child.attachment(), layout.get(), store.queues(), strange);
         ChildSpec<T> copy = Copy.of(spec, child.attachment().generation());
-        return new Drive<>(copy, parts.passing(spec), new Health(), routing(spec), lines, child.incarnation());
+        Supplier<Passing> way = () -> rebuilds.wayTo(spec, layout.get()).passing();
+        return new Drive<>(copy, parts.passing(spec), way, new Health(), routing(spec), lines, child.incarnation());
     }
 
     /** What a child publishes is in the outbox when the step is written: the relay here need not be told by the database. */

@@ -107,7 +107,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.reconciler = new Reconciler(
                 store.leases(), membership, this, parts.settings(), platform, listener, outages, this::reconcileSoon);
         this.reconciling = new Activity(platform, reconciler, outages);
-        this.drives = new Drives<>(store, parts, this::layout, this::appended, this::lookAtAbilities);
+        this.drives = new Drives<>(store, parts, rebuilds, this::layout, this::appended, this::lookAtAbilities);
         this.waits = waits;
         this.monitor = monitor;
         this.monitoring = new Activity(platform, monitor, outages);

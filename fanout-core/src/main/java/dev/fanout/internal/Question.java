@@ -6,13 +6,13 @@ import dev.fanout.Applied;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.internal.Way.Link;
+import dev.fanout.internal.cursor.Passing;
 import dev.fanout.internal.cursor.Watch;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Predicate;
 
 /**
  * What has become of an append for one child, as the store knows it. A filter leaves no trace there of what it kept out, so the
@@ -36,7 +36,7 @@ final class Question {
         this.entity = appended.entity();
         this.first = appended.events().get(0).version();
         this.awaited = appended.last();
-        this.passes = !way.hasFilters();
+        this.passes = way.filters().isEmpty();
     }
 
     /** The event that is waited for, as far as is known. */
@@ -107,15 +107,15 @@ final class Question {
         return !passes;
     }
 
+    /** Where a filter fails, its cursor decides. */
     private boolean passes(Event event) {
-        return way.links().stream().allMatch(link -> passes(link, event));
-    }
-
-    /** Where a filter fails, the child's cursor decides. */
-    private boolean passes(Link link, Event event) {
-        Predicate<Event> function = link.passing().function();
         try (Watch watch = Watch.unreported(store.platform(), timeout)) {
-            return link.passing().passesWords(event) && (function == null || watch.test(function, event));
+            for (Passing filter : way.filters()) {
+                if (!filter.test(event, watch)) {
+                    return false;
+                }
+            }
+            return true;
         } catch (Throwable failure) {
             return true;
         }

@@ -56,9 +56,8 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
                 rebuild -> {
                     Copy.openTables(drive.spec());
                     Way way = wayTo(child.spec(), layout.get());
-                    Drive<T> filling =
-                            new Drive<>(drive.spec(), way.passing(), drive.health(), null, null, drive.incarnation());
-                    return new Filler<>(part(lease, child, rebuild, way, layout.get()), store, filling, surroundings);
+                    return new Filler<>(
+                            part(lease, child, rebuild, way, layout.get()), store, drive.filling(), surroundings);
                 },
                 known -> {
                     if (attachment.isCopy()) {

@@ -265,7 +265,7 @@ public final class StoredQueue implements Queue {
 
     private UnknownChildException unknown() {
         return new UnknownChildException(
-                name, names(), "that is an attached queue: check the name, and that it is declared" + " with queue()");
+                name, names(), "that is an attached queue: check the name, and that it is declared with queue()");
     }
 
     private List<String> names() {

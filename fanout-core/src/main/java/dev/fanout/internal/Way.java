@@ -52,17 +52,19 @@ record Way(String root, List<Link> links) {
         return new Way(stream, List.copyOf(links));
     }
 
+    /** The filters from the root down, as events meet them: none need be prepared for what one before it keeps out. */
+    List<Passing> filters() {
+        List<Passing> filters = new ArrayList<>();
+        links.stream().map(Link::passing).filter(one -> !one.isAll()).forEach(one -> filters.add(0, one));
+        return filters;
+    }
+
     /** What lets events through on the whole way. */
     Passing passing() {
-        List<Passing> filters =
-                links.stream().map(Link::passing).filter(one -> !one.isAll()).toList();
+        List<Passing> filters = filters();
         if (filters.size() <= 1) {
             return filters.isEmpty() ? Passing.ALL : filters.get(0);
         }
         return new Passing(null, event -> filters.stream().allMatch(one -> one.test(event)));
-    }
-
-    boolean hasFilters() {
-        return links.stream().anyMatch(link -> !link.passing().isAll());
     }
 }

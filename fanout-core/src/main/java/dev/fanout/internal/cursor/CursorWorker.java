@@ -128,7 +128,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
         this.ledger = new Ledger<>(lease, attachment, partition.partition(), sources.cursors(), settings.slabRecords());
         this.delivery =
                 drive.delivery(attachment.child(), sources, handler, ledger, () -> ownership.holds(lease), platform);
-        this.sieve = new Sieve(drive.passing(), handler, sources.isPaged());
+        this.sieve = new Sieve(drive.passing(), drive.way(), handler, sources.isPaged());
         this.replay = new Replay<>(
                 attachment,
                 partition.partition(),

@@ -10,6 +10,7 @@ import dev.fanout.spi.Platform;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the transaction handle of the store
  * @param spec the declaration
  * @param passing what lets events through
+ * @param way the same with the filters of its parents; fails where this process does not know them all
  * @param health what the child did lately
  * @param routing how records go on to the child stream; null for anything else
  * @param lines into whose lines events are put; null for anything but a queue
@@ -26,10 +28,16 @@ import org.jspecify.annotations.Nullable;
 public record Drive<T>(
         ChildSpec<T> spec,
         Passing passing,
+        Supplier<Passing> way,
         Health health,
         @Nullable Routing routing,
         Delivery.@Nullable Maker lines,
         int incarnation) {
+
+    /** The same for the history, whose events have passed no parent. */
+    public Drive<T> filling() {
+        return new Drive<>(spec, way.get(), way, health, null, null, incarnation);
+    }
 
     boolean latestOnly() {
         return spec.isLatestOnly();

@@ -22,6 +22,11 @@ public record Passing(@Nullable Filter words, @Nullable Predicate<Event> functio
         return passesWords(event) && (function == null || function.test(event));
     }
 
+    /** The same, but the function has only as long as a call of a projection. */
+    public boolean test(Event event, Watch watch) {
+        return passesWords(event) && (function == null || watch.test(function, event));
+    }
+
     /** Whether what is declared in words lets an event through: our code, which always returns. */
     public boolean passesWords(Event event) {
         return words == null || words.passes(event);

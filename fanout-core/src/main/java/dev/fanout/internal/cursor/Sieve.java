@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
-import dev.fanout.Event;
 import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
+import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.LogRecord;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Shows records to a child's filter. A filter that fails has failed for that event, whatever it threw. A function is user
@@ -19,6 +19,7 @@ import java.util.function.Predicate;
 final class Sieve {
 
     private final Passing passing;
+    private final Supplier<Passing> way;
     private final Handler handler;
     private final boolean ofHistory;
 
@@ -26,11 +27,13 @@ final class Sieve {
      * Makes the sieve of a child's partition.
      *
      * @param passing the filter
+     * @param way all filters on the way to the child, for what a rebuild has set aside: it has not come by the parents
      * @param handler watches over the function
      * @param ofHistory whether the records are a rebuild's
      */
-    Sieve(Passing passing, Handler handler, boolean ofHistory) {
+    Sieve(Passing passing, Supplier<Passing> way, Handler handler, boolean ofHistory) {
         this.passing = passing;
+        this.way = way;
         this.handler = handler;
         this.ofHistory = ofHistory;
     }
@@ -54,8 +57,8 @@ final class Sieve {
     record Sifted(List<LogRecord> examined, List<Failed> failures) {}
 
     /**
-     * Whether what queues up behind a parked event is left to be shown when it is requeued. Not so in a history: the filters of the
-     * child's parents are asked there, and never again.
+     * Whether what queues up behind a parked event is left to be shown when it is requeued. Not so in a history, which
+     * has events that would never have reached the child.
      */
     boolean defersParked() {
         return !passing.isAll() && !ofHistory;
@@ -70,7 +73,7 @@ final class Sieve {
      * @return how far it came
      */
     Sifted sift(List<LogRecord> records, Map<Long, Fate> settled, Set<Long> still) {
-        if (passing.isAll()) {
+        if (passing.isAll() && records.stream().noneMatch(Sieve::isLeftByRebuild)) {
             return new Sifted(records, List.of());
         }
         Set<Long> leftAlone = new HashSet<>(still);
@@ -82,7 +85,8 @@ final class Sieve {
                     continue;
                 }
                 try {
-                    if (!passes(record.event(), watch)) {
+                    Passing filter = isLeftByRebuild(record) ? way.get() : passing;
+                    if (!filter.test(record.event(), watch)) {
                         settled.put(record.position(), Fate.FILTERED);
                     }
                 } catch (Throwable failure) {
@@ -97,11 +101,7 @@ final class Sieve {
         return new Sifted(records, failures);
     }
 
-    private boolean passes(Event event, Watch watch) {
-        if (!passing.passesWords(event)) {
-            return false;
-        }
-        Predicate<Event> function = passing.function();
-        return function == null || watch.test(function, event);
+    private static boolean isLeftByRebuild(LogRecord record) {
+        return record.position() >= Aside.OF_HISTORY;
     }
 }

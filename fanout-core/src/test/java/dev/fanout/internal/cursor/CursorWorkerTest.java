@@ -293,6 +293,7 @@ class CursorWorkerTest {
                 new Drive<>(
                         ChildSpec.<Object>named("search").of("assets").projection(projection),
                         Passing.ALL,
+                        () -> Passing.ALL,
                         new Health(),
                         null,
                         null,

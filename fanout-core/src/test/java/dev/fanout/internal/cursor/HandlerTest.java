@@ -178,7 +178,8 @@ class HandlerTest {
     }
 
     private Sieve.Sifted sift(Predicate<Event> function) {
-        return new Sieve(new Passing(null, function), handler, false).sift(records, settled, Set.of());
+        return new Sieve(new Passing(null, function), () -> Passing.ALL, handler, false)
+                .sift(records, settled, Set.of());
     }
 
     private List<Event> events() {
