@@ -11,7 +11,7 @@ class DrawnRegressionsTest {
 
     @Test
     void what_a_rebuild_has_set_aside_comes_again_as_a_replay() {
-        Simulation.seeded(1149).run();
+        Simulation.seeded(5241).run();
     }
 
     @Test
@@ -43,7 +43,7 @@ class DrawnRegressionsTest {
     @Test
     void a_store_that_a_stale_owner_has_emptied_is_filled_again() {
         Simulation.seeded(1421).run();
-        Simulation.seeded(12417).run();
+        Simulation.seeded(3186).run();
     }
 
     @Test
@@ -69,5 +69,10 @@ class DrawnRegressionsTest {
     @Test
     void a_node_that_stood_still_while_its_listener_came_back_is_not_deaf() {
         Simulation.seeded(1767).run();
+    }
+
+    @Test
+    void a_rebuild_leaves_out_nothing_that_waits_for_another_stream() {
+        Simulation.seeded(3666).run();
     }
 }

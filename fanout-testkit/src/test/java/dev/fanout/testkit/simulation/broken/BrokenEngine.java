@@ -17,7 +17,7 @@ enum BrokenEngine {
             "if (token(lease.resource()) < 0) {"),
 
     TWO_SNAPSHOTS(
-            431,
+            258,
             "the relay asks what still runs in a second statement, with a later snapshot than the one that showed the rows",
             "dev.fanout.internal.relay.RelayWorker",
             "known.frontier.saw(look, full);",
@@ -48,7 +48,7 @@ enum BrokenEngine {
             ""),
 
     TAIL_IGNORED(
-            55,
+            3,
             "an attachment at the tail begins where an earlier one may have been",
             "dev.fanout.testkit.memory.CursorTable",
             "journal.put(cursors, new Place(attachment.no(), partition), new Cursor(0, position, Counts.NONE));",
@@ -63,7 +63,7 @@ enum BrokenEngine {
             "new " + WallClock.class.getName() + "(platform, store.retention()::now), listener, outages,"),
 
     NO_CHECK_OF_THE_TAIL(
-            96,
+            175,
             "a relay publishes although the log has lost what it remembers",
             "dev.fanout.internal.relay.RelayWorker",
             "known.tails,",
@@ -98,7 +98,7 @@ enum BrokenEngine {
             "if (look.running() >= 0) {"),
 
     STEP_WITHOUT_THE_COMPARISON(
-            19,
+            82,
             "a step is written although the ledger does not stand where it begins",
             "dev.fanout.testkit.memory.CursorTable",
             "if (head.step() != from.step() || head.position() != from.position()) {",
@@ -146,14 +146,14 @@ enum BrokenEngine {
             "turn(read.records());"),
 
     WAITING_FOR_OTHERS_LEFT_OUT(
-            958,
+            3666,
             "a rebuild leaves out what waits in the outbox for another stream",
             "dev.fanout.testkit.memory.MemoryHistory",
             "database.outbox.events(stream)",
             "database.outbox.events()"),
 
     SET_ASIDE_AS_NEW(
-            1149,
+            5241,
             "what a rebuild has set aside comes again as if it were new",
             "dev.fanout.internal.rebuild.HistoryCursors",
             "Aside.OF_HISTORY + one.version(), one.replayed()",
@@ -174,7 +174,7 @@ enum BrokenEngine {
             "return read(at, from, 1, true, log);"),
 
     DISCARDED_AS_PARKED(
-            146,
+            1448,
             "what is discarded ahead of the cursor is counted as parked for ever",
             "dev.fanout.internal.cursor.Replay",
             "ledger.settleAhead(event.position(), Fate.DISCARDED)",
@@ -201,7 +201,7 @@ enum BrokenEngine {
             "? other : one",
             "? one : other"),
     APPLIED_TOO_EARLY(
-            12,
+            13,
             "who waits is told that an event is applied when the one before it is",
             "dev.fanout.internal.Question",
             "gate.get().version() >= awaited.version();",
@@ -215,7 +215,7 @@ enum BrokenEngine {
             ""),
 
     EMPTIED_AND_LEFT(
-            12417,
+            3186,
             "nobody knows of a store that a stale owner has emptied",
             "dev.fanout.internal.rebuild.RebuildWorker",
             "lacking = lacking || history.emptied(lease, rebuild);",
