@@ -22,6 +22,7 @@ public final class Benchmarks {
             new IsolationFigure(),
             new DelayFigure(),
             new QueueFigure(),
+            new DepthFigure(),
             new RollupFigure(),
             new RebuildFigure());
 

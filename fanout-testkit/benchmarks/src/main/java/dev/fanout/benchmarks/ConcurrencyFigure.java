@@ -6,9 +6,11 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /** Events per second of a projection that takes 5 ms for each and handles 16 entities at a time, beside what 16 threads could do. */
 final class ConcurrencyFigure implements Figure {
@@ -25,14 +27,37 @@ final class ConcurrencyFigure implements Figure {
     @Override
     public void measure(Bench bench) throws SQLException {
         List<Double> ratios = new ArrayList<>();
+        DoubleSummaryStatistics calls = new DoubleSummaryStatistics();
+        Duration sleep = EACH.minus(overslept());
+        Runnable call = () -> {
+            double millis = slept(sleep) / 1e6;
+            synchronized (calls) {
+                calls.accept(millis);
+            }
+        };
         for (int round = 0; round < bench.form().children().rounds(); round++) {
-            ratios.add(rate(bench, bench.form().children().slowEvents()) / POSSIBLE);
+            ratios.add(rate(bench, bench.form().children().slowEvents(), call) / POSSIBLE);
         }
-        bench.figures().add("concurrency.ratio", Statistics.median(ratios), "x");
+        // calls that turn out shorter than they should be earn nothing
+        double shortened = Math.min(1, calls.getAverage() / EACH.toMillis());
+        bench.figures().add("concurrency.ratio", Statistics.median(ratios) * shortened, "x");
+        bench.figures().add("concurrency.call", calls.getAverage(), "ms");
+    }
+
+    /** How late this machine wakes a thread while no engine runs. What an engine adds to that counts against it. */
+    private static Duration overslept() {
+        List<Double> nanos = Stream.generate(() -> slept(EACH)).limit(50).toList();
+        return Duration.ofNanos((long) Statistics.median(nanos)).minus(EACH);
+    }
+
+    private static double slept(Duration time) {
+        long before = System.nanoTime();
+        Bench.pause(time);
+        return (double) (System.nanoTime() - before);
     }
 
     /** From the first call to the last durable acknowledgement: how soon events come is another figure's business. */
-    private static double rate(Bench bench, int events) throws SQLException {
+    private static double rate(Bench bench, int events, Runnable call) throws SQLException {
         AtomicLong begun = new AtomicLong();
         try (TestDatabase database = bench.server().createDatabase();
                 Family family = Family.start(
@@ -41,7 +66,7 @@ final class ConcurrencyFigure implements Figure {
                                 "slow",
                                 child -> child.concurrency(CALLS).projection(event -> {
                                     begun.compareAndSet(0, System.nanoTime());
-                                    Bench.pause(EACH);
+                                    call.run();
                                     return Outcome.applied();
                                 })))) {
             int first = events / 4;

@@ -25,13 +25,21 @@ final class DelayFigure implements Figure {
     public void measure(Bench bench) throws SQLException {
         int pending = bench.form().children().delayed();
         try (TestDatabase full = bench.server().createDatabase();
-                TestDatabase empty = bench.server().createDatabase();
-                Family many = Family.start(full, LATER);
-                Family one = Family.start(empty, LATER)) {
-            many.fill(pending);
-            one.fill(1);
-            Bench.pause(IdleFigure.SETTLE);
-            report(bench, pending, full, empty);
+                TestDatabase empty = bench.server().createDatabase()) {
+            try (Family many = Family.start(full, LATER);
+                    Family one = Family.start(empty, LATER)) {
+                many.fill(pending);
+                one.fill(1);
+            }
+            // started anew: otherwise the sweep of one, which has run for longer, is counted and that of the other is
+            // not
+            try (Family many = Family.idle(full, LATER);
+                    Family one = Family.idle(empty, LATER)) {
+                many.fanout().start();
+                one.fanout().start();
+                Bench.pause(IdleFigure.SETTLE);
+                report(bench, pending, full, empty);
+            }
         }
     }
 

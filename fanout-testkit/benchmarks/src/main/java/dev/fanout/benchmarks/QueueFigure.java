@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.benchmarks;
 
-import dev.fanout.benchmarks.Form.Queues;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -11,7 +10,7 @@ import java.util.stream.IntStream;
 
 /**
  * How quickly eight consumers work off the lines of many instances, a hundred items at a time, beside eight that do it by hand; and what
- * depth and an old snapshot do to that.
+ * an old snapshot does to that.
  */
 final class QueueFigure implements Figure {
 
@@ -19,7 +18,7 @@ final class QueueFigure implements Figure {
     static final int BATCH = 100;
 
     /** How many of an instance's items may be in flight: more than a claim takes, or one. */
-    private static final int MANY = 1_000;
+    static final int MANY = 1_000;
 
     @Override
     public String name() {
@@ -30,7 +29,7 @@ final class QueueFigure implements Figure {
     public void measure(Bench bench) throws SQLException {
         besideTheLoop(bench);
         try (Lines few = Lines.warm(bench, MANY)) {
-            flatness(bench, few);
+
             snapshot(bench, few);
         }
     }
@@ -56,30 +55,10 @@ final class QueueFigure implements Figure {
         bench.figures().add("queue.actor.ratio", medianRatio(actors, loops), "x");
     }
 
-    private static double medianRatio(List<Double> ours, List<Double> beside) {
+    static double medianRatio(List<Double> ours, List<Double> beside) {
         return Statistics.median(IntStream.range(0, ours.size())
                 .mapToObj(round -> ours.get(round) / beside.get(round))
                 .toList());
-    }
-
-    /**
-     * As many items are done on both sides. The deep backlog is worked off in one go, as it would be: filling it up in between ends with a
-     * checkpoint, after which each page that is touched goes into the write-ahead log whole, and a short round would measure little else.
-     */
-    private static void flatness(Bench bench, Lines few) throws SQLException {
-        Queues form = bench.form().queues();
-        List<Double> shallow = new ArrayList<>();
-        List<Double> deep = new ArrayList<>();
-        try (Lines many = Lines.warm(bench, MANY)) {
-            many.fill(form.many() + form.rounds() * form.few());
-            for (int round = 0; round < form.rounds(); round++) {
-                deep.add(many.work(form.few()));
-            }
-        }
-        for (int round = 0; round < form.rounds(); round++) {
-            shallow.add(few.rate(form.few()));
-        }
-        bench.figures().add("queue.flat", medianRatio(deep, shallow), "x");
     }
 
     private static void snapshot(Bench bench, Lines lines) throws SQLException {
