@@ -23,7 +23,7 @@ with item as materialized (
                           where l.instance = w.instance and l.no > f.last order by l.no limit least(i.in_flight, p.most)) q
      where i.policy = 'FIFO' and i.removed_at is null
        and not exists (select from ${schema}.queue_item l where l.instance = w.instance and l.no between f.floor and f.last)
-       and not exists (select from ${schema}.queue_held h where h.instance = w.instance and h.state <> 'DEAD')
+       and not exists (select from ${schema}.queue_held h where h.instance = w.instance and h.state <> 'DEAD' offset 0)
      limit (select ?::integer)
 ), line as materialized (
     select i.instance, i.place, i.step, min(i.no) as floor, pg_catalog.array_agg(i.no) as items from item i group by i.instance, i.place, i.step

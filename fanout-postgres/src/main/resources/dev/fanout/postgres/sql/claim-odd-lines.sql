@@ -12,7 +12,7 @@ select c.instance, c.no, c.attempt, c.entity_no, c.version, 100000000000000000
               cross join lateral (select n.floor, n.items, n.until from ${schema}.queue_flight n
                                    where n.instance = w.instance order by n.step desc limit 1) f
               where (exists (select from ${schema}.queue_item q where q.instance = w.instance and q.no >= f.floor)
-                     or exists (select from ${schema}.queue_held h where h.instance = w.instance and h.state <> 'DEAD'))
+                     or exists (select from ${schema}.queue_held h where h.instance = w.instance and h.state <> 'DEAD' offset 0))
                 and (select i.in_flight from ${schema}.queue_instance i where i.no = w.instance)
                     > (select count(*) from ${schema}.queue_item q
                         where q.instance = w.instance and q.no = any (f.items) and now() < all (f.until))

@@ -3,10 +3,12 @@ package dev.fanout.benchmarks;
 
 import dev.fanout.benchmarks.Form.Queues;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
 
-/** What a deep backlog does to the consumers of {@link QueueFigure}. */
+/**
+ * What a deep backlog does to the consumers of {@link QueueFigure}. As many items are done on both sides, and all of their time counts: a
+ * median of short rounds would hide a stall that comes once a second. The deep backlog is worked off in one go, between the rounds of the
+ * shallow one, so that a drift of the machine favours neither.
+ */
 final class DepthFigure implements Figure {
 
     @Override
@@ -16,33 +18,28 @@ final class DepthFigure implements Figure {
 
     @Override
     public void measure(Bench bench) throws SQLException {
-        try (Lines few = Lines.warm(bench, QueueFigure.MANY)) {
-            // not counted: the first rounds have their code compiled
-            for (int round = 0; round < bench.form().rounds(); round++) {
-                few.rate(bench.form().queues().few());
-            }
-            flatness(bench, few);
+        Queues form = bench.form().queues();
+        int items = 2 * bench.form().rounds() * form.few();
+        try (Lines few = Lines.warm(bench, QueueFigure.MANY);
+                Lines many = Lines.warm(bench, QueueFigure.MANY)) {
+            many.fill(form.many() + 2 * items);
+            many.work(items); // not counted: the code is being compiled
+            double before = secondsOfRounds(bench, few);
+            double deep = many.work(items);
+            double shallow = items / (before + secondsOfRounds(bench, few));
+            bench.figures().remark("items/s of a deep backlog " + deep + ", of a shallow one " + shallow);
+            bench.figures().add("queue.flat", deep / shallow, "x");
         }
     }
 
-    /**
-     * As many items are done on both sides. The deep backlog is worked off in one go, as it would be: filling it up in between ends with a
-     * checkpoint, after which each page that is touched goes into the write-ahead log whole, and a short round would measure little else.
-     */
-    private static void flatness(Bench bench, Lines few) throws SQLException {
-        Queues form = bench.form().queues();
-        List<Double> shallow = new ArrayList<>();
-        List<Double> deep = new ArrayList<>();
-        try (Lines many = Lines.warm(bench, QueueFigure.MANY)) {
-            many.fill(form.many() + form.rounds() * form.few());
-            for (int round = 0; round < form.rounds(); round++) {
-                deep.add(many.work(form.few()));
-            }
+    private static double secondsOfRounds(Bench bench, Lines lines) throws SQLException {
+        int items = bench.form().queues().few();
+        double seconds = 0;
+        for (int round = 0; round < bench.form().rounds(); round++) {
+            double rate = lines.rate(items);
+            bench.figures().remark("items/s of a shallow round " + rate);
+            seconds += items / rate;
         }
-        for (int round = 0; round < form.rounds(); round++) {
-            shallow.add(few.rate(form.few()));
-        }
-        bench.figures().remark("items/s of a deep backlog " + deep + ", of a shallow one " + shallow);
-        bench.figures().add("queue.flat", QueueFigure.medianRatio(deep, shallow), "x");
+        return seconds;
     }
 }

@@ -99,7 +99,7 @@ record Form(
                 50_000,
                 Duration.ofSeconds(10),
                 new Children(100, 1, 4_000, 16_000, 400, 100_000, Duration.ofSeconds(10), 100_000),
-                new Queues(1_000, 5, 20_000, 10_000, 250_000, 30_000, 3));
+                new Queues(1_000, 5, 20_000, 10_000, 100_000, 30_000, 3));
     }
 
     /** Everything that the design names. */

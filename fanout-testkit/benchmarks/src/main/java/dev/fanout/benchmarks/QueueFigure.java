@@ -55,7 +55,7 @@ final class QueueFigure implements Figure {
         bench.figures().add("queue.actor.ratio", medianRatio(actors, loops), "x");
     }
 
-    static double medianRatio(List<Double> ours, List<Double> beside) {
+    private static double medianRatio(List<Double> ours, List<Double> beside) {
         return Statistics.median(IntStream.range(0, ours.size())
                 .mapToObj(round -> ours.get(round) / beside.get(round))
                 .toList());
