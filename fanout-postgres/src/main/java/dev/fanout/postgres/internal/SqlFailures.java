@@ -7,6 +7,7 @@ import dev.fanout.postgres.SqlFailedException;
 import dev.fanout.spi.UnreadableException;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +52,8 @@ public final class SqlFailures {
         for (int depth = 0; depth < DEEPEST && deepest.getCause() != null; depth++) {
             deepest = deepest.getCause();
         }
-        return String.valueOf(deepest.getMessage());
+        return Objects.requireNonNullElse(
+                deepest.getMessage(), deepest.getClass().getName());
     }
 
     /**
