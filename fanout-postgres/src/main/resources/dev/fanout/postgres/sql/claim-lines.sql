@@ -10,6 +10,7 @@
 -- claim pass over the line.
 -- Nothing is sorted or hashed on the way: with the limit, lines behind the last one that is needed are not even looked at. What was handed
 -- out last is looked for as a range, in one go: item by item it would cost as much as the rest.
+-- OFFSET keeps the probes probes, as in enqueue.sql.
 with item as materialized (
     select w.instance, f.place, f.step, q.no, q.entity_no, q.version, q.enqueued_at
       from (select ?::integer as most offset 0) p
@@ -22,7 +23,7 @@ with item as materialized (
      cross join lateral (select l.no, l.entity_no, l.version, l.enqueued_at from ${schema}.queue_item l
                           where l.instance = w.instance and l.no > f.last order by l.no limit least(i.in_flight, p.most)) q
      where i.policy = 'FIFO' and i.removed_at is null
-       and not exists (select from ${schema}.queue_item l where l.instance = w.instance and l.no between f.floor and f.last)
+       and not exists (select from ${schema}.queue_item l where l.instance = w.instance and l.no between f.floor and f.last offset 0)
        and not exists (select from ${schema}.queue_held h where h.instance = w.instance and h.state <> 'DEAD' offset 0)
      limit (select ?::integer)
 ), line as materialized (

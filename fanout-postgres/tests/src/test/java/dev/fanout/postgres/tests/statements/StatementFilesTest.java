@@ -47,6 +47,9 @@ class StatementFilesTest {
     /** LISTEN takes no parameter: the listener puts the name in, which is made of letters, digits and '_'. */
     private static final String CHANNEL = "${channel}";
 
+    private static final Pattern WHOLE_SCAN = Pattern.compile(
+            "(Seq|Index|Only) Scan.* on (queue_(item|held|delivered|flight|instance)|log|tenant_log|event|entity|gate|outbox|cursor)\\b.*\\n(?! *Index Cond)");
+
     private static final Statements STATEMENTS = new Statements(new SchemaName("fanout"));
 
     @TestFactory
@@ -170,23 +173,42 @@ class StatementFilesTest {
         return Stream.of("append-one", "append-expected")
                 .map(name -> dynamicTest(name, () -> {
                     String sql = parts(name).get(0);
-                    int parameters = (int) PARAMETER.matcher(sql).results().count();
-                    try (Connection connection = database.connect();
-                            Statement statement = connection.createStatement()) {
-                        statement.execute("set plan_cache_mode = force_generic_plan");
-                        statement.execute("prepare waking as " + numbered(sql));
-                        try (ResultSet plan =
-                                statement.executeQuery("explain verbose execute waking" + arguments(parameters))) {
-                            StringBuilder text = new StringBuilder();
-                            while (plan.next()) {
-                                text.append(plan.getString(1)).append('\n');
-                            }
-                            assertThat(text.toString())
-                                    .contains("pg_try_advisory_lock_shared", "nextval(CASE")
-                                    .doesNotContain("wake(", "outbox_id(");
-                        }
-                    }
+                    assertThat(genericPlan(database, "explain verbose", sql))
+                            .contains("pg_try_advisory_lock_shared", "nextval(CASE")
+                            .doesNotContain("wake(", "outbox_id(");
                 }));
+    }
+
+    /** A plan is kept until its tables are analyzed again, and they may have a million rows by then. */
+    @TestFactory
+    Stream<DynamicTest> what_every_item_goes_through_scans_no_table_that_was_empty_when_it_was_planned(
+            TestDatabase database) throws Exception {
+        Shop.on(database.dataSource()).close();
+        database.execute("vacuum analyze");
+
+        return Stream.of("enqueue", "claim-lines", "claim-odd-lines", "read-events", "acknowledge-items")
+                .map(name -> dynamicTest(
+                        name,
+                        () -> assertThat(genericPlan(
+                                        database, "explain", parts(name).get(0)))
+                                .doesNotContainPattern(WHOLE_SCAN)));
+    }
+
+    private static String genericPlan(TestDatabase database, String explain, String sql) throws SQLException {
+        int parameters = (int) PARAMETER.matcher(sql).results().count();
+        try (Connection connection = database.connect();
+                Statement statement = connection.createStatement()) {
+            connection.setAutoCommit(false);
+            statement.execute(STATEMENTS.get("plan-by-index"));
+            statement.execute("prepare planned as " + numbered(sql));
+            try (ResultSet plan = statement.executeQuery(explain + " execute planned" + arguments(parameters))) {
+                StringBuilder text = new StringBuilder();
+                while (plan.next()) {
+                    text.append(plan.getString(1)).append('\n');
+                }
+                return text.toString();
+            }
+        }
     }
 
     private static void plan(TestDatabase database, String sql) throws SQLException {
