@@ -22,8 +22,8 @@ final class DepthFigure implements Figure {
         int items = 2 * bench.form().rounds() * form.few();
         try (Lines few = Lines.warm(bench, QueueFigure.MANY);
                 Lines many = Lines.warm(bench, QueueFigure.MANY)) {
-            many.fill(form.many() + 2 * items);
-            many.work(items); // not counted: the code is being compiled
+            many.rate(items); // not counted: the code is being compiled
+            many.fill(form.many() + items);
             double before = secondsOfRounds(bench, few);
             double deep = many.work(items);
             double shallow = items / (before + secondsOfRounds(bench, few));
