@@ -56,11 +56,14 @@ class ClockSteppedBackTest {
         theNewestRecordIsAheadBy("1 hour");
         try (Fanout<Connection> fanout = engine()) {
             append(fanout);
+            assertThat(looks.getAndSet(0))
+                    .as("looks at the start, and not one for each append")
+                    .isLessThan(EVENTS);
             await().atMost(Engines.PATIENCE)
                     .pollInterval(Duration.ofMillis(100))
                     .during(DELAY.multipliedBy(4))
                     .until(ages::isEmpty);
-            assertThat(looks).as("looks at the log by the delay child").hasValueLessThan(5);
+            assertThat(looks).as("looks while nothing happens").hasValueLessThan(4);
             assertTimesOnlyGrow();
         }
         new Books(database).assertBalanced();
