@@ -157,7 +157,8 @@ public final class Filter {
     }
 
     /**
-     * Reads a filter from the text that {@link #json()} wrote.
+     * Reads a filter from the text that {@link #json()} wrote, or from its short form, which has one type, and paths with the values that
+     * they must equal: <code>{"type": "work.assigned", "where": {"payload.lang": "typescript"}}</code>.
      *
      * @param json the text
      * @return an equal filter

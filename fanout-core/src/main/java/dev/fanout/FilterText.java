@@ -73,12 +73,23 @@ record FilterText(List<String> types, List<Condition> conditions) {
             members(name -> {
                 switch (name) {
                     case "type" -> {
-                        elements(() -> types.add(json.string()));
+                        if (json.peek() == '[') {
+                            elements(() -> types.add(json.string()));
+                        } else {
+                            types.add(json.string());
+                        }
                         if (types.isEmpty()) {
                             throw json.malformed("a type expected; leave 'type' out for any");
                         }
                     }
-                    case "where" -> elements(() -> conditions.add(condition()));
+                    case "where" -> {
+                        if (json.peek() == '[') {
+                            elements(() -> conditions.add(condition()));
+                        } else {
+                            members(path ->
+                                    conditions.add(new Condition(path, Operator.EQUALS, List.of(Literals.read(json)))));
+                        }
+                    }
                     default -> throw json.malformed("'type' or 'where' expected, not '" + name + "'");
                 }
             });

@@ -306,6 +306,19 @@ class FilterTest {
     }
 
     @Test
+    void the_short_form_has_one_type_and_the_values_that_paths_must_equal() {
+        assertThat(
+                        Filter.parse(
+                                "{\"type\": \"work.assigned\", \"where\": {\"payload.lang\": \"typescript\", \"payload.n\": 1}}"))
+                .isEqualTo(Filter.type("work.assigned")
+                        .where("payload.lang")
+                        .equalTo("typescript")
+                        .where("payload.n")
+                        .equalTo(1));
+        assertThat(Filter.parse("{\"type\": \"work.*\"}")).isEqualTo(Filter.type("work.*"));
+    }
+
+    @Test
     void equal_filters_are_equal_however_they_were_written() {
         assertThat(Filter.type("b", "a", "a").where("payload.n").in(1.0))
                 .isEqualTo(Filter.type("a", "b").where("payload.n").equalTo(1));
@@ -320,7 +333,11 @@ class FilterTest {
                 "{} {}",
                 "{\"types\": [\"a\"]}",
                 "{\"type\": []}",
-                "{\"type\": \"a\"}",
+                "{\"type\": 1}",
+                "{\"where\": \"payload.a\"}",
+                "{\"where\": {\"a\": 1}}",
+                "{\"where\": {\"payload.a\": [1]}}",
+                "{\"where\": {\"payload.a\": {\"like\": \"x\"}}}",
                 "{\"type\": [1]}",
                 "{\"where\": [{}]}",
                 "{\"where\": [{\"path\": \"payload.a\"}]}",
