@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param child the child's name
  * @param form how it is rebuilt
  * @param state where it is
- * @param examined how many events of the history were looked at
+ * @param examined how many events of the history were looked at; may exceed {@code total} by some that were appended since
  * @param total how many there were when it began; those appended since come by the child's stream
  * @param applied how many took effect in the derived store
  * @param parked how many entities are set aside at the moment; {@link Children#parked(String)} lists them

@@ -218,7 +218,7 @@ final class RebuildChanges {
     }
 
     /**
-     * Lets a copy take its child's place, as soon as it has come as far in every partition: readers must not go back in time. The
+     * Lets a copy take its child's place, as soon as it has come as far in every partition: readers must not go back behind the cursor. The
      * child stands still for the last steps, since its tokens are raised first; if the copy does not make it soon, it goes on.
      */
     boolean serve(Lease lease, Rebuilding rebuild) {

@@ -188,6 +188,7 @@ select p.child, p.attached_at as since, sum(p.head - p.anchor)::bigint as publis
 -- The very events that a child lacks, and why: 'unpublished' (still in the outbox), 'pending', or 'parked'. What is not due yet is not
 -- missing, and may be millions. Only what the child's own stream has brought it, or will: what is missing above is said of the child that
 -- publishes there. What a rebuild has yet to bring may be all of the history: one row without an entity, 'rebuilding', stands for it.
+-- So does one, 'needs rebuild', for what nothing is going to bring: records that were lost, the rest of a rebuild that was called off.
 create view ${schema}.divergence as
 select b.child, n.tenant, n.type, n.id, e.version, b.why, b.since
   from (select p.child, p.attachment, r.event_seq, r.committed_at as since, 'pending' as why
@@ -218,7 +219,21 @@ select b.child, n.tenant, n.type, n.id, e.version, b.why, b.since
 union all
 select a.child, null, null, null, null, 'rebuilding', f.began_at
   from (select distinct k.attachment, k.began_at from ${schema}.filling k) f
-  join ${schema}.attachment a on a.no = f.attachment;
+  join ${schema}.attachment a on a.no = f.attachment
+union all
+select a.child, null, null, null, null, 'needs rebuild', null
+  from ${schema}.attachment a
+ where a.detached_at is null
+   -- a cursor that stands still has not counted yet what was removed before it
+   and (a.needs_rebuild
+        or exists (select from ${schema}.stream s
+                    cross join lateral (select ${schema}.span(0, s.partitions)::integer as partition) p
+                    where s.no = a.stream
+                      and (select k.position from ${schema}.cursor k
+                            where k.attachment = a.no and k.partition = p.partition order by k.step desc limit 1)
+                        < (select l.position from ${schema}.log l
+                            where l.stream = s.no and l.partition = p.partition order by l.position limit 1)))
+   and a.no not in (select r.attachment from ${schema}.rebuild r where r.state in ('EMPTYING', 'FILLING'));
 
 -- Who holds what. The first three kinds may be anybody in the whole cluster.
 -- transaction: the oldest that writes. A relay on its way to sleep waits for it, and polls meanwhile

@@ -337,6 +337,7 @@ class RebuildTest extends ShelfScene {
         return found;
     }
 
+    /** Scar 36, too: who waited for a child that was being rebuilt timed out for ever. */
     @Test
     void a_rebuild_that_is_called_off_leaves_the_child_going_and_marked() throws Exception {
         Fanout<MemoryTransaction> fanout = withShelf();

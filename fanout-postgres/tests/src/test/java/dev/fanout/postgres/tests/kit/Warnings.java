@@ -18,10 +18,14 @@ public final class Warnings implements AutoCloseable {
     }
 
     public List<String> lines() {
-        return log.toString(UTF_8)
+        return ofAnyLevel()
                 .lines()
                 .filter(line -> line.contains("WARN dev.fanout."))
                 .toList();
+    }
+
+    public String ofAnyLevel() {
+        return log.toString(UTF_8);
     }
 
     @Override

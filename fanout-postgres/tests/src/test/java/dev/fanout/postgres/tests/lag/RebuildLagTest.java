@@ -12,6 +12,7 @@ import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.postgres.tests.kit.Warnings;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -85,6 +86,44 @@ class RebuildLagTest {
         assertThat(sum(child -> child.lag().events())).isZero();
         watched.assertNone("select * from fanout.lag where behind > 0 or late > '0' or needs_rebuild");
         watched.assertNone("select * from fanout.divergence");
+    }
+
+    @Test
+    void the_log_tells_how_far_a_rebuild_is_and_that_it_has_ended() {
+        try (Warnings log = new Warnings()) {
+            fanout.rebuilds().start("search");
+            fanout.children().pause("search");
+            emptied.countDown();
+            await().atMost(Engines.PATIENCE)
+                    .untilAsserted(() -> assertThat(log.ofAnyLevel()).containsPattern("rebuilding search.* 0 of 21"));
+            fanout.children().resume("search");
+            await().atMost(Engines.PATIENCE)
+                    .untilAsserted(() -> assertThat(log.ofAnyLevel()).containsPattern("rebuilt search.* 21"));
+        }
+    }
+
+    @Test
+    void a_store_whose_rebuild_was_called_off_is_not_shown_as_whole() {
+        fanout.rebuilds().start("search");
+        fanout.rebuilds().cancel("search");
+
+        assertThat(watched.read("select child, id, why from fanout.divergence"))
+                .containsExactly("search null needs rebuild");
+    }
+
+    @Test
+    void what_was_removed_before_a_paused_child_got_it_shows_before_the_child_goes_on() throws Exception {
+        fanout.children().pause("search");
+        await().atMost(Engines.PATIENCE)
+                .until(() -> watched.read("select owner" + OF_SEARCH + " and owner is not null")
+                        .isEmpty());
+        Engines.append(fanout, "a0");
+        Engines.append(fanout, "a0");
+        await().atMost(Engines.PATIENCE).until(() -> sum(Status.Child::pending) == 2);
+        database.execute("delete from " + watched.schema + ".log where event_seq <= " + (EVENTS + 1));
+
+        assertThat(watched.read("select child, id, why from fanout.divergence where child = 'search'"))
+                .containsExactlyInAnyOrder("search a0 pending", "search null needs rebuild");
     }
 
     @Test

@@ -113,6 +113,9 @@ class LongHistoryTest {
             assertThat(fanout.status().waiting()).isEqualTo(200);
 
             fanout.rebuilds().start("graph", Option.SIDE_EFFECTS);
+            for (String question : QUESTIONS) {
+                report(question + " -- as a rebuild begins", median(() -> ask(statement, question)));
+            }
             database.execute(PARK.formatted(Aside.OF_HISTORY));
             for (String question : List.of("select * from fanout.lag", "select * from fanout.audit")) {
                 assertProbesOnly(question);
