@@ -238,6 +238,17 @@ class RefusalTest {
     }
 
     @Test
+    void a_delay_of_more_than_a_year() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Fanout.builder(MemoryStore.create()).stream("assets", s -> s.entities("asset"))
+                        .child(
+                                "late",
+                                c -> c.of("assets").delay(Duration.ofDays(366)).projection(NONE))
+                        .build())
+                .withMessageContaining("365 days");
+    }
+
+    @Test
     void a_retention_under_the_floor_also_where_no_child_is_delayed() {
         assertRefused(
                 b -> b.stream("short", s -> s.retention(Duration.ofMinutes(10)))

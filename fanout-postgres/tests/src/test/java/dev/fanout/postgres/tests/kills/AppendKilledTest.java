@@ -18,12 +18,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Property P1 by its negation: the process or the server is killed between any two statements of an append. */
@@ -66,10 +68,15 @@ class AppendKilledTest {
         new Books(database).assertBalanced();
     }
 
+    static Stream<Arguments> stages() {
+        return Stream.of(AppendStage.values())
+                .flatMap(stage -> Stream.of(Arguments.of(stage, "-plain"), Arguments.of(stage, AppenderProcess.KEYED)));
+    }
+
     @ParameterizedTest
-    @EnumSource(AppendStage.class)
-    void the_process_is_killed_within_an_append(AppendStage stage) throws Exception {
-        asset = "process-" + stage;
+    @MethodSource("stages")
+    void the_process_is_killed_within_an_append(AppendStage stage, String form) throws Exception {
+        asset = "process-" + stage + form;
         try (StandStill still = stage.standStill(database);
                 ChildJvm process = appender()) {
             if (stage == AppendStage.IN_THE_COMMIT) {
@@ -108,9 +115,9 @@ class AppendKilledTest {
     }
 
     @ParameterizedTest
-    @EnumSource(AppendStage.class)
-    void the_server_is_killed_within_an_append(AppendStage stage) throws Exception {
-        asset = "server-" + stage;
+    @MethodSource("stages")
+    void the_server_is_killed_within_an_append(AppendStage stage, String form) throws Exception {
+        asset = "server-" + stage + form;
         try (StandStill still = stage.standStill(database)) {
             CompletableFuture<Void> append = inBackground(() -> AppenderProcess.write(source(), asset, () -> {}));
             still.await(1);

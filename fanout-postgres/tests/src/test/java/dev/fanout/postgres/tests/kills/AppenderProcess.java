@@ -3,6 +3,7 @@ package dev.fanout.postgres.tests.kills;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.postgres.tests.kit.Engines;
 import java.sql.Connection;
@@ -14,6 +15,9 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** An application in a process of its own: one row of its table and one append in one transaction, committed when told. */
 final class AppenderProcess {
+
+    /** An asset that ends so is appended to with a key, which goes by a function of several statements and not by a single one. */
+    static final String KEYED = "-keyed";
 
     private AppenderProcess() {}
 
@@ -33,7 +37,8 @@ final class AppenderProcess {
                 Connection tx = source.getConnection()) {
             tx.setAutoCommit(false);
             insert(tx, asset);
-            Engines.append(fanout, tx, asset);
+            Append append = Engines.renamed(asset);
+            fanout.append(tx, asset.endsWith(KEYED) ? append.key("once") : append);
             System.out.println("appended");
             go.run();
             tx.commit();
