@@ -30,7 +30,7 @@ public final class Settings implements Cloneable {
     private Duration undecidedFor = Duration.ofMinutes(15);
     private Duration streamRetention = Duration.ofDays(7);
     private Duration retentionFloor = Duration.ofHours(1);
-    private long memoryBytes = 16L << 20;
+    private long memoryBytes = 256L << 20;
 
     private Settings() {}
 
@@ -371,14 +371,13 @@ public final class Settings implements Cloneable {
     }
 
     /**
-     * {@return how many bytes of payload a node keeps in memory between reads, for all its cursors together: what its relay has
-     * published and what several cursors read. Default 16 MiB: four slabs, whatever the number of children.
+     * {@return how many bytes of records a node keeps in memory, whatever the number of children. Default 256 MiB: sixty cursors
+     * have whole slabs.
      *
-     * <p>It does not bound what is being delivered: each partition of a child that delivers at a moment holds its own slab until
-     * it is through, up to {@link #slabBytes()} and as much as it takes about a second for; a lone record of up to {@link
-     * #payloadBytes()} in any case. A slab that comes from this memory is shared. A node therefore needs up to memoryBytes +
-     * slabBytes × the partitions that deliver at once, and the same again for what projections make of it; lower slabBytes for
-     * many children with large payloads}
+     * <p>A sixteenth is for what its relay has published and what several cursors read. The rest is divided evenly among all
+     * partitions of the children that it can run; where a share is less than {@link #slabBytes()}, slabs are that much smaller. A
+     * cursor holds one slab, and up to four while it looks past failing entities or a tenant's backlog. Not counted are a lone
+     * record over the share, the cause that each failing entity is held for, and what projections make of their events}
      */
     public long memoryBytes() {
         return memoryBytes;

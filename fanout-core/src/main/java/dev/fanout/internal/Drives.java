@@ -26,7 +26,7 @@ final class Drives<T> {
 
     private final Store<T> store;
     private final Parts<T> parts;
-    private final RebuildWorkers<T> rebuilds;
+    private final Roster<T> roster;
     private final Supplier<Layout> layout;
     private final Consumer<WakeSource> appended;
     private final Runnable strange;
@@ -47,7 +47,7 @@ final class Drives<T> {
      *
      * @param store the store
      * @param parts what is declared
-     * @param rebuilds knows the way to a child
+     * @param roster the children that this process can run
      * @param layout what was seen last of streams
      * @param appended hears of rows that a child has put into the outbox
      * @param strange hears of an instance whose filter function this process lacks
@@ -55,13 +55,13 @@ final class Drives<T> {
     Drives(
             Store<T> store,
             Parts<T> parts,
-            RebuildWorkers<T> rebuilds,
+            Roster<T> roster,
             Supplier<Layout> layout,
             Consumer<WakeSource> appended,
             Runnable strange) {
         this.store = store;
         this.parts = parts;
-        this.rebuilds = rebuilds;
+        this.roster = roster;
         this.layout = layout;
         this.appended = appended;
         this.strange = strange;
@@ -79,7 +79,8 @@ final class Drives<T> {
         ChildSpec<T> spec = child.spec();
         Lines lines = parts.lines(spec, child.attachment(), layout.get(), store.queues(), strange);
         ChildSpec<T> copy = Copy.of(spec, child.attachment().generation());
-        Supplier<Passing> way = () -> rebuilds.wayTo(spec, layout.get()).passing();
+        Supplier<Passing> way =
+                () -> Way.whole(spec, parts, roster, layout.get()).passing();
         return new Drive<>(copy, parts.passing(spec), way, new Health(), routing(spec), lines, child.incarnation());
     }
 

@@ -10,6 +10,7 @@ import dev.fanout.Payload;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.cursor.Budget;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.spi.Limits;
 import dev.fanout.spi.Store;
@@ -168,6 +169,7 @@ public final class EngineBuilder<T> {
                 filters,
                 instanceFilters,
                 settings,
+                new Budget(settings),
                 lagLimits,
                 chosen,
                 new SafeListener(listener),

@@ -107,7 +107,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.reconciler = new Reconciler(
                 store.leases(), membership, this, parts.settings(), platform, listener, outages, this::reconcileSoon);
         this.reconciling = new Activity(platform, reconciler, outages);
-        this.drives = new Drives<>(store, parts, rebuilds, this::layout, this::appended, this::lookAtAbilities);
+        this.drives = new Drives<>(store, parts, roster, this::layout, this::appended, this::lookAtAbilities);
         this.waits = waits;
         this.monitor = monitor;
         this.monitoring = new Activity(platform, monitor, outages);
@@ -117,6 +117,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private Surroundings surroundings(Slabs memory) {
         return new Surroundings(
                 memory,
+                parts.budget(),
                 parts.settings(),
                 listener,
                 reconciler,
@@ -355,6 +356,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         }
         resources =
                 resources.of(survey.layout(), roster.all(), survey.incarnation().no());
+        parts.budget().divideAmong(resources.cursors());
         strangers.compare(survey.layout(), roster.names());
         unowned.compare(survey.layout(), alive, platform.nanoTime());
         if (abilities.lacksAny()) { // perhaps the whole queue waits until an instance is changed

@@ -11,6 +11,7 @@ import dev.fanout.Payload;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.cursor.Budget;
 import dev.fanout.internal.cursor.Passing;
 import dev.fanout.internal.queue.Lines;
 import dev.fanout.internal.queue.Subscriptions;
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param filters the registered filter functions, by name
  * @param instanceFilters what makes the filter functions of queues' instances, by name
  * @param settings the numbers
+ * @param budget how the memory is divided
  * @param lagLimits what is late, and what is stuck
  * @param codec what encodes and decodes documents
  * @param listener who hears of everything
@@ -44,6 +46,7 @@ public record Parts<T>(
         Map<String, Predicate<Event>> filters,
         Map<String, Function<Payload, Predicate<Event>>> instanceFilters,
         Settings settings,
+        Budget budget,
         LagLimits lagLimits,
         Codec codec,
         FanoutListener listener,
@@ -91,6 +94,6 @@ public record Parts<T>(
         }
         int partitions = layout.stream(attachment.stream()).orElseThrow().partitions();
         Subscriptions subscriptions = new Subscriptions(child.name(), store, instanceFilters, codec);
-        return new Lines(attachment, partitions, subscriptions, settings, listener, strange);
+        return new Lines(attachment, partitions, subscriptions, settings, budget, listener, strange);
     }
 }

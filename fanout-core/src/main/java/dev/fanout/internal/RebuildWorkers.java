@@ -6,7 +6,6 @@ import dev.fanout.Generations;
 import dev.fanout.Inspectable;
 import dev.fanout.Projection;
 import dev.fanout.Rebuild;
-import dev.fanout.StartRefusedException;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.append.Partitioner;
 import dev.fanout.internal.cursor.Drive;
@@ -29,7 +28,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +53,7 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
                 () -> layout.get().filling(attachment),
                 rebuild -> {
                     Copy.openTables(drive.spec());
-                    Way way = wayTo(child.spec(), layout.get());
+                    Way way = Way.whole(child.spec(), parts, roster, layout.get());
                     return new Filler<>(
                             part(lease, child, rebuild, way, layout.get()), store, drive.filling(), surroundings);
                 },
@@ -86,7 +84,7 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
         if (rebuild == null) {
             return null;
         }
-        Filler.Part part = part(lease, child, rebuild, wayTo(child.spec(), layout), layout);
+        Filler.Part part = part(lease, child, rebuild, Way.whole(child.spec(), parts, roster, layout), layout);
         return Filler.following(part, store, drive, surroundings);
     }
 
@@ -118,21 +116,6 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
                             .toList());
         });
         return above;
-    }
-
-    /** The way to a child with all its filters: where only others know one, this process can't tell what the child would have got. */
-    Way wayTo(ChildSpec<T> child, Layout layout) {
-        Way way = Way.to(child, parts, roster, Optional.of(layout));
-        List<String> unknown = way.links().stream()
-                .map(Way.Link::child)
-                .filter(link -> roster.find(link).isEmpty())
-                .toList();
-        if (!unknown.isEmpty()) {
-            throw new StartRefusedException(
-                    "child '" + child.name() + "' can't be rebuilt by this process: its events come by " + unknown
-                            + ", whose filters only other processes know; declare them here, too");
-        }
-        return way;
     }
 
     /** What takes a rebuild from state to state. */

@@ -96,6 +96,11 @@ final class Resources<T> {
         return all;
     }
 
+    /** How many partitions the children have that this process can run. */
+    int cursors() {
+        return children.size();
+    }
+
     boolean isLane(String resource) {
         return resource.startsWith(LANE);
     }

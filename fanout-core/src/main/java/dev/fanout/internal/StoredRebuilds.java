@@ -82,7 +82,7 @@ public final class StoredRebuilds<T> implements Rebuilds<T> {
                             + " override reset(), also in what open(..) of Generations returns, or say SIDE_EFFECTS to have all"
                             + " of them again");
         }
-        Way way = new RebuildWorkers<>(store, engine.parts(), engine.roster()).wayTo(spec, layout);
+        Way way = Way.whole(spec, engine.parts(), engine.roster(), layout);
         Instant pruned = layout.stream(way.root())
                 .map(root -> store.history().pruned().get(root.no()))
                 .orElse(null);

@@ -2,6 +2,7 @@
 package dev.fanout.internal;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.StartRefusedException;
 import dev.fanout.internal.cursor.Passing;
 import dev.fanout.spi.Layout;
 import java.util.ArrayList;
@@ -50,6 +51,21 @@ record Way(String root, List<Link> links) {
             }
         }
         return new Way(stream, List.copyOf(links));
+    }
+
+    /** The way to a child with all its filters: where only others know one, this process can't tell what the child would have got. */
+    static <T> Way whole(ChildSpec<T> child, Parts<T> parts, Roster<T> roster, Layout layout) {
+        Way way = to(child, parts, roster, Optional.of(layout));
+        List<String> unknown = way.links().stream()
+                .map(Link::child)
+                .filter(link -> roster.find(link).isEmpty())
+                .toList();
+        if (!unknown.isEmpty()) {
+            throw new StartRefusedException(
+                    "child '" + child.name() + "' can't be rebuilt by this process: its events come by " + unknown
+                            + ", whose filters only other processes know; declare them here, too");
+        }
+        return way;
     }
 
     /** The filters from the root down, as events meet them: none need be prepared for what one before it keeps out. */

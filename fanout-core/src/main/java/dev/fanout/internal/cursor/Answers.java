@@ -4,6 +4,7 @@ package dev.fanout.internal.cursor;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.step.Cause;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param whole whether it failed as a whole, so that its outcome says nothing of the event that it stands for
  */
 public record Answers(List<Outcome> outcomes, boolean whole) {
+
+    /** A store that asks to be left alone is not asked thousands of times a second. */
+    private static final Duration LEFT_ALONE = Duration.ofMillis(10);
 
     /** Checks the answers of a call that returned. */
     static Answers of(List<Event> handed, @Nullable List<Outcome> answered) {
@@ -56,6 +60,11 @@ public record Answers(List<Outcome> outcomes, boolean whole) {
     /** Whether it says nothing of the event itself: then the whole partition waits, and no attempt is counted. */
     static boolean isForAll(@Nullable Outcome refusal) {
         return refusal instanceof Outcome.Retry || refusal instanceof Outcome.Unknown;
+    }
+
+    /** How long a projection is left alone that asked for it. */
+    static Duration pause(Outcome.Retry retry) {
+        return retry.after().compareTo(LEFT_ALONE) < 0 ? LEFT_ALONE : retry.after();
     }
 
     /** Whether another attempt can't help: the projection says so, or can't read what is stored. */

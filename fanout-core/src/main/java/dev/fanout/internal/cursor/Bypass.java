@@ -33,15 +33,17 @@ final class Bypass {
 
     private final Reading reading;
     private final Settings settings;
+    private final Budget budget;
     /** Where the first record is that was passed of an entity. */
     private final Map<Long, Long> passed = new HashMap<>();
 
     private long seen;
     private Optional<Duration> dueIn = Optional.empty();
 
-    Bypass(Reading reading, Settings settings) {
+    Bypass(Reading reading, Settings settings, Budget budget) {
         this.reading = reading;
         this.settings = settings;
+        this.budget = budget;
     }
 
     /** Whether only held entities have anything left among some records. */
@@ -64,7 +66,7 @@ final class Bypass {
      * @param held the entities that are held
      * @param waiting those of them whose time has not come
      * @param settled what is settled ahead of the cursor, by position
-     * @param most how many of either to return at most
+     * @param most how many {@linkplain Budget#places places} either may take
      * @return records in log order
      */
     List<LogRecord> others(List<LogRecord> slab, Set<Long> held, Set<Long> waiting, Map<Long, Fate> settled, int most) {
@@ -83,7 +85,7 @@ final class Bypass {
         int known = most;
         List<LogRecord> others = new ArrayList<>();
         for (int read = 0; read < SLABS_AT_ONCE; read++) {
-            Log.Slab next = reading.readOn(from, settings.slabRecords(), settings.slabBytes());
+            Log.Slab next = reading.readOn(from, budget.slabRecords(), budget.slabBytes());
             dueIn = next.dueIn();
             if (next.records().isEmpty()) {
                 return others;
@@ -93,14 +95,14 @@ final class Bypass {
                 if (settled.containsKey(record.position())) {
                     continue;
                 }
-                if (left.contains(record.entityNo()) || (isHeld && known == 0)) {
+                if (left.contains(record.entityNo()) || (isHeld && known <= 0)) {
                     left.add(record.entityNo());
                     pass(record);
                 } else if (isHeld) {
-                    known--;
+                    known -= budget.places(record);
                     others.add(record);
                 } else if (strangers > 0) {
-                    strangers--;
+                    strangers -= budget.places(record);
                     others.add(record);
                 } else {
                     return others;

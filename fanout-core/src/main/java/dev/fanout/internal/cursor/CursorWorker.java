@@ -51,9 +51,6 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
     /** A delay child looks at the database's clock at least this often. */
     private static final Duration LONGEST_SLEEP = Duration.ofSeconds(30);
 
-    /** A store that asks to be left alone is not asked thousands of times a second. */
-    private static final Duration LEFT_ALONE = Duration.ofMillis(10);
-
     private static final int FIRST_SLAB = 512;
 
     /** How much of a parked entity is tried first: its events come one after the other, and one call is to be in time with them. */
@@ -129,6 +126,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
         this.delivery =
                 drive.delivery(attachment.child(), sources, handler, ledger, () -> ownership.holds(lease), platform);
         this.sieve = new Sieve(drive.passing(), drive.way(), handler, sources.isPaged());
+        Budget budget = surroundings.budget();
         this.replay = new Replay<>(
                 attachment,
                 partition.partition(),
@@ -136,16 +134,16 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
                 drive,
                 sieve,
                 delivery,
-                new Pace(settings.slabRecords(), settings.slabBytes(), FIRST_PAGE),
+                new Pace(budget, FIRST_PAGE),
                 platform,
                 ledger,
                 this::arrived);
         this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.held = new Held(drive.health(), settings, backoff);
-        this.pace = new Pace(settings.slabRecords(), settings.slabBytes(), FIRST_SLAB);
+        this.pace = new Pace(budget, FIRST_SLAB);
         this.reading = new Reading(partition, attachment, sources, slabs);
-        this.outlook =
-                new Outlook(reading, settings, pace, platform, drive.spec().concurrency());
+        this.outlook = new Outlook(
+                reading, settings, budget, pace, platform, drive.spec().concurrency());
     }
 
     @Override
@@ -252,6 +250,9 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
             return Next.NOW;
         } catch (UnreadableException | OutOfMemoryError tooMuch) {
             return withLess(tooMuch);
+        } catch (RuntimeException failure) {
+            reports.stepFailed(failure);
+            throw failure;
         } finally {
             ledger.rest(slabs.cursors());
         }
@@ -364,7 +365,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
     private List<Poison> poison(SlabPlan plan, Round<T> round, long begun) {
         boolean alone = !round.hasSucceeded() && outlook.isTooQuiet(plan, held, attachment.isCopy());
         boolean cramped = !round.hasSucceeded() && outlook.isFull(ledger);
-        List<Poison> poison = held.takePoison(begun, platform.nanoTime(), alone, cramped);
+        List<Poison> poison = held.takePoison(plan, begun, platform.nanoTime(), alone, cramped);
         poison.forEach(one -> plan.park(one.record().entityNo()));
         return poison;
     }
@@ -381,14 +382,10 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
     /** Nothing succeeds, or the projection asked for it: the whole partition waits. */
     private Next failing(Outcome refusal) {
         Duration length =
-                refusal instanceof Outcome.Retry retry ? atLeast(retry.after()) : backoff.pause(reports.failures() + 1);
+                refusal instanceof Outcome.Retry retry ? Answers.pause(retry) : backoff.pause(reports.failures() + 1);
         pause = new Pause(platform.nanoTime(), length);
         reports.failed(refusal, ledger.position(), length);
         return Next.after(length);
-    }
-
-    private static Duration atLeast(Duration asked) {
-        return asked.compareTo(LEFT_ALONE) < 0 ? LEFT_ALONE : asked;
     }
 
     private void arrived(Advance step, List<LogRecord> acknowledged) {

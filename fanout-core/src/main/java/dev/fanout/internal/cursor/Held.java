@@ -29,18 +29,18 @@ public final class Held {
     private final Backoff backoff;
     private final Map<Long, Failing> failing = new HashMap<>();
 
+    /** MUST NOT keep the record: in an outage ever more entities are held, and their payloads would outgrow the {@link Budget}. */
     private static final class Failing {
         private final long since;
         private final long alarm;
-        private LogRecord record;
+        private long position;
         private int attempts;
         private int faults = 1;
         private long triedAt;
         private long retryAt;
         private Outcome refusal;
 
-        Failing(LogRecord record, long now, long alarm, Outcome refusal) {
-            this.record = record;
+        Failing(long now, long alarm, Outcome refusal) {
             this.since = now;
             this.alarm = alarm;
             this.refusal = refusal;
@@ -92,16 +92,14 @@ public final class Held {
      * that is gone, holds up its entity no more, and tells nothing of the others.
      */
     void passed(long position, Map<Long, Fate> settled) {
-        failing.values()
-                .removeIf(one -> one.record.position() < position || settled.containsKey(one.record.position()));
+        failing.values().removeIf(one -> one.position < position || settled.containsKey(one.position));
     }
 
     /** Notes that an event failed, and returns how often it has. */
     public int failed(LogRecord record, Outcome refusal, long now) {
         // of a child that wants the latest only, another event may be the one that fails
-        Failing known =
-                failing.computeIfAbsent(record.entityNo(), first -> new Failing(record, now, health.alarm(), refusal));
-        known.record = record;
+        Failing known = failing.computeIfAbsent(record.entityNo(), first -> new Failing(now, health.alarm(), refusal));
+        known.position = record.position();
         known.attempts++;
         known.faults += health.isAtFault(known.alarm) ? 1 : 0;
         known.refusal = refusal;
@@ -129,19 +127,21 @@ public final class Held {
     /**
      * Takes out the entities that failed just now and for which another attempt is not worth while.
      *
+     * @param plan what was attempted
      * @param since when the attempts began
      * @param now the time
      * @param alone whether nothing else was there to be delivered, so that nothing else could succeed
      * @param cramped whether nothing else may be delivered before one of them is out of the way
      */
-    List<Poison> takePoison(long since, long now, boolean alone, boolean cramped) {
+    List<Poison> takePoison(SlabPlan plan, long since, long now, boolean alone, boolean cramped) {
         List<Poison> poison = new ArrayList<>();
         failing.values().removeIf(one -> {
             if (one.triedAt - since < 0 || !isPoison(one, now, alone, cramped)) {
                 return false;
             }
-            poison.add(new Poison(one.record, one.attempts, one.refusal));
-            return true;
+            Optional<LogRecord> record = plan.recordAt(one.position);
+            record.ifPresent(failed -> poison.add(new Poison(failed, one.attempts, one.refusal)));
+            return record.isPresent();
         });
         return poison;
     }

@@ -60,18 +60,19 @@ final class Outlook {
      *
      * @param reading where records come from
      * @param settings how much a slab is
+     * @param budget how much of that this node has room for
      * @param pace how fast the child is
      * @param platform the clock, and threads to read on
      * @param atOnce how many events it takes at the same time
      */
-    Outlook(Reading reading, Settings settings, Pace pace, Platform platform, int atOnce) {
+    Outlook(Reading reading, Settings settings, Budget budget, Pace pace, Platform platform, int atOnce) {
         this.reading = reading;
         this.settings = settings;
         this.pace = pace;
         this.platform = platform;
         this.atOnce = atOnce;
-        this.overtaking = new Overtaking(reading, settings, platform);
-        this.bypass = new Bypass(reading, settings);
+        this.overtaking = new Overtaking(reading, settings, budget, platform);
+        this.bypass = new Bypass(reading, settings, budget);
     }
 
     /**

@@ -37,6 +37,7 @@ final class Overtaking {
 
     private final Reading reading;
     private final Settings settings;
+    private final Budget budget;
     private final Platform platform;
     private final Set<String> crowd = new HashSet<>();
     private final List<LogRecord> waiting = new ArrayList<>();
@@ -45,9 +46,10 @@ final class Overtaking {
     private long seen;
     private Pause rest;
 
-    Overtaking(Reading reading, Settings settings, Platform platform) {
+    Overtaking(Reading reading, Settings settings, Budget budget, Platform platform) {
         this.reading = reading;
         this.settings = settings;
+        this.budget = budget;
         this.platform = platform;
         this.rest = new Pause(platform.nanoTime(), Duration.ZERO);
     }
@@ -110,21 +112,26 @@ final class Overtaking {
 
     /** Half a slab: the other half is the cursor's. */
     private int room() {
-        return settings.slabRecords() / 2 - waiting.size();
+        return settings.slabRecords() / 2 - places(waiting.stream());
+    }
+
+    private int places(Stream<LogRecord> records) {
+        return (int) Math.min(records.mapToLong(budget::places).sum(), Integer.MAX_VALUE);
     }
 
     private void look() {
-        List<LogRecord> page = reading.readOn(seen, settings.slabRecords(), settings.slabBytes())
-                .records();
-        if (page.stream().filter(this::mayPass).count() > room()) {
+        List<LogRecord> page =
+                reading.readOn(seen, budget.slabRecords(), budget.slabBytes()).records();
+        if (places(page.stream().filter(this::mayPass)) > room()) {
             leaveOut(page);
         }
         int room = room();
         for (LogRecord record : page) {
-            if (mayPass(record) && room-- == 0) {
-                return;
-            }
             if (mayPass(record)) {
+                room -= budget.places(record);
+                if (room < 0) {
+                    return;
+                }
                 waiting.add(record);
                 newcomers.add(record);
             }
@@ -136,7 +143,7 @@ final class Overtaking {
     private void leaveOut(List<LogRecord> page) {
         Map<String, Integer> counts = new HashMap<>();
         Stream.concat(waiting.stream(), page.stream().filter(this::mayPass))
-                .forEach(record -> counts.merge(tenant(record), 1, Integer::sum));
+                .forEach(record -> counts.merge(tenant(record), budget.places(record), Integer::sum));
         int many = settings.slabRecords() / CROWDING;
         counts.forEach((tenant, count) -> {
             if (count > many) {

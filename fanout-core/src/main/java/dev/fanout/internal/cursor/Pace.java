@@ -17,8 +17,7 @@ public final class Pace {
     /** Within that, two records are tried: one alone would never tell whether it is the record that takes so long. */
     private static final long BEARABLE = 5 * GOAL;
 
-    private final int mostRecords;
-    private final int mostBytes;
+    private final Budget budget;
     private int records;
     private int bytes;
     private int lastCount;
@@ -28,28 +27,27 @@ public final class Pace {
     /**
      * Knows nothing of the projection yet.
      *
-     * @param mostRecords how many records a step takes at most
-     * @param mostBytes how many bytes a step takes at most
+     * @param budget how much a step takes at most
      * @param first how many records the first step takes
      */
-    public Pace(int mostRecords, int mostBytes, int first) {
-        this.mostRecords = mostRecords;
-        this.mostBytes = mostBytes;
-        this.records = Math.min(first, mostRecords);
-        this.bytes = mostBytes;
+    public Pace(Budget budget, int first) {
+        this.budget = budget;
+        this.records = Math.min(first, budget.slabRecords());
+        this.bytes = budget.slabBytes();
     }
 
     public int records() {
-        return records;
+        return Math.min(records, budget.slabRecords());
     }
 
     public int bytes() {
-        return bytes;
+        return Math.min(bytes, budget.slabBytes());
     }
 
     /** Notes how long a step took that took {@code count} records. */
     public void took(int count, long nanos) {
-        bytes = (int) Math.min(2L * bytes, mostBytes);
+        int mostRecords = budget.slabRecords();
+        bytes = (int) Math.min(2L * bytes, budget.slabBytes());
         compare(count, nanos);
         long own = nanos - fixed;
         if (own > GOAL) {
@@ -77,12 +75,12 @@ public final class Pace {
     }
 
     boolean isSlowest() {
-        return records == 1;
+        return records() == 1;
     }
 
     /** By an eighth, since each try may cost the server a second. */
     public void slower() {
-        records = Math.max(records / 8, 1);
-        bytes = Math.max(bytes / 8, 1);
+        records = Math.max(records() / 8, 1);
+        bytes = Math.max(bytes() / 8, 1);
     }
 }

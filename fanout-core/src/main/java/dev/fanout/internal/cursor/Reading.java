@@ -131,7 +131,8 @@ final class Reading {
         for (int i = 0; i < records.size(); i++) {
             sum += records.get(i).size();
             if (sum > bytes && i > 0) {
-                return records.subList(0, i);
+                // a view would keep the others alive
+                return List.copyOf(records.subList(0, i));
             }
         }
         return records;

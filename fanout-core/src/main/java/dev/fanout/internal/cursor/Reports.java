@@ -104,6 +104,11 @@ final class Reports {
         listener.failed(child, partition, failures, cause, pause);
     }
 
+    /** The step itself failed, and not the child: whoever runs it says so in the log, and tries again. */
+    void stepFailed(RuntimeException cause) {
+        failed.add(new Failed(attachment, partition, Answers.why(Outcome.failed(cause))));
+    }
+
     /** A call does not return, interrupted or not: it is for people to say what is to become of it. */
     void hangs(Duration elapsed) {
         LOG.warn(

@@ -142,6 +142,10 @@ public final class SlabPlan {
         return records.get(0).position();
     }
 
+    Optional<LogRecord> recordAt(long position) {
+        return records.stream().filter(one -> one.position() == position).findFirst();
+    }
+
     /** What is to be delivered, in log order. */
     List<Due> due() {
         return due;

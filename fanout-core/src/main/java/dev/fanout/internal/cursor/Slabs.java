@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * The records that this node has in memory, for all its cursors: what its relay has just published and what one of the
  * cursors has read from the log. A cursor at the tail costs no query, and many at one place cost one.
  *
- * <p>All of it together is bounded in bytes ({@link Settings#memoryBytes()}); what was used least recently is dropped first. A
+ * <p>All of it together is bounded in bytes (its part of the {@link Budget}); what was used least recently is dropped first. A
  * cursor that does not find its position here reads the log; nothing depends on a record being here.
  *
  * <p>Of each partition it also knows the end, as of the last time that it heard of growth. MUST take the count of growths
@@ -90,7 +90,7 @@ public final class Slabs {
      */
     public Slabs(Settings settings) {
         this.slabRecords = settings.slabRecords();
-        this.maxBytes = settings.memoryBytes();
+        this.maxBytes = Budget.shared(settings);
     }
 
     /**
@@ -376,13 +376,10 @@ public final class Slabs {
     private static long bytesOf(List<LogRecord> records) {
         long sum = 0;
         for (LogRecord record : records) {
-            sum += record.size() + OVERHEAD;
+            sum += Budget.weight(record);
         }
         return sum;
     }
-
-    /** What a record weighs besides its payload, roughly. */
-    private static final int OVERHEAD = 256;
 
     private Partition partition(StreamPartition at) {
         return partitions.computeIfAbsent(at, p -> new Partition());

@@ -13,6 +13,7 @@ import java.util.function.BiConsumer;
  * What all cursors of a node share.
  *
  * @param slabs the records in memory
+ * @param budget how much each may hold
  * @param settings the numbers
  * @param listener who hears of deliveries
  * @param ownership whether leases may still be used
@@ -23,6 +24,7 @@ import java.util.function.BiConsumer;
  */
 public record Surroundings(
         Slabs slabs,
+        Budget budget,
         Settings settings,
         FanoutListener listener,
         Ownership ownership,
@@ -39,6 +41,6 @@ public record Surroundings(
      * @return other surroundings
      */
     public Surroundings with(Slabs memory, Settings numbers) {
-        return new Surroundings(memory, numbers, listener, ownership, waits, failures, strange, platform);
+        return new Surroundings(memory, budget, numbers, listener, ownership, waits, failures, strange, platform);
     }
 }

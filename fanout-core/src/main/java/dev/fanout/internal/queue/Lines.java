@@ -3,6 +3,7 @@ package dev.fanout.internal.queue;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
+import dev.fanout.internal.cursor.Budget;
 import dev.fanout.internal.cursor.Delivery;
 import dev.fanout.internal.cursor.Handler;
 import dev.fanout.internal.cursor.Ledger;
@@ -18,6 +19,7 @@ import dev.fanout.spi.Platform;
  * @param partitions how many partitions its stream has
  * @param subscriptions its instances
  * @param settings the numbers
+ * @param budget how much may be read at once
  * @param listener who hears of instances that get nothing
  * @param strange hears that instances filter by functions that are not registered here
  */
@@ -26,6 +28,7 @@ public record Lines(
         int partitions,
         Subscriptions subscriptions,
         Settings settings,
+        Budget budget,
         FanoutListener listener,
         Runnable strange)
         implements Delivery.Maker {

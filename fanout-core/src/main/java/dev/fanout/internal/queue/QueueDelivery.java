@@ -99,7 +99,7 @@ final class QueueDelivery<T> implements Delivery<T> {
                 platform, lines.settings().retryBackoff(), lines.settings().retryBackoffCap());
         this.stragglers = new Stragglers(lines.settings(), backoff);
         this.troubles = new Troubles(lines, ledger.partition(), queues.blocks(), backoff, platform);
-        this.pace = new Pace(lines.settings().slabRecords(), lines.settings().slabBytes(), FIRST_SLAB);
+        this.pace = new Pace(lines.budget(), FIRST_SLAB);
         this.room = new Room(queues, lines.partitions());
         this.reports = new LineReports(lines.attachment().child(), ledger.partition(), lines.listener());
     }

@@ -115,7 +115,7 @@ final class Troubles {
     private boolean retry(long instance, @Nullable Subscriber one, long entity, Filling filling) {
         long upTo = 0;
         for (LogRecord record :
-                store.undecided(instance, entity, 0, PAGE, lines.settings().slabBytes())) {
+                store.undecided(instance, entity, 0, PAGE, lines.budget().slabBytes())) {
             if (one != null && wants(one, record) && !filling.offerAgain(one, record)) {
                 if (upTo > 0) {
                     filling.decided(new Decided(instance, entity, upTo));

@@ -33,7 +33,8 @@ class BypassTest {
                     SEARCH,
                     new Sources<>(store.log, store.cursors(), store.parked(), null, null, false),
                     new Slabs(settings)),
-            settings);
+            settings,
+            new Budget(settings));
 
     /** Appends an event of each entity, named by a digit; a dash is a record that is gone. */
     private void add(String entities) {
@@ -70,6 +71,14 @@ class BypassTest {
         assertThat(others(Set.of(1L), Set.of(), Map.of(), 2)).containsExactly(4L, 5L);
         assertThat(others(Set.of(1L), Set.of(), Map.of(4L, Fate.APPLIED, 5L, Fate.GATED), 2))
                 .containsExactly(6L, 7L);
+    }
+
+    @Test
+    void a_large_event_takes_the_places_of_several() {
+        add("11112345");
+        store.log.records.replaceAll(one -> new LogRecord(
+                one.position(), one.committedAt(), one.entityNo(), settings.slabBytes() / 3, one.event()));
+        assertThat(others(Set.of(1L), Set.of(), Map.of(), 4)).containsExactly(4L, 5L);
     }
 
     @Test

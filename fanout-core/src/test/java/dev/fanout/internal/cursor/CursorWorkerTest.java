@@ -300,6 +300,7 @@ class CursorWorkerTest {
                         0),
                 new Surroundings(
                         slabs,
+                        new Budget(settings),
                         settings,
                         listener,
                         new Owner(),

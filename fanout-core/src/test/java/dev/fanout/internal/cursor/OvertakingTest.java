@@ -36,9 +36,14 @@ class OvertakingTest {
     private final Overtaking overtaking = new Overtaking(
             new Reading(AT, SEARCH, new Sources<>(log, store.cursors(), store.parked(), null, null, false), slabs),
             settings,
+            new Budget(settings),
             platform);
 
     private void add(String tenants) {
+        add(tenants, 2);
+    }
+
+    private void add(String tenants, int size) {
         for (int i = 0; i < tenants.length(); i++) {
             char tenant = tenants.charAt(i);
             int position = log.records.size();
@@ -51,7 +56,7 @@ class OvertakingTest {
                     Map.of(),
                     Instant.EPOCH,
                     false);
-            log.records.add(new LogRecord(position, Instant.EPOCH, tenant, 2, event));
+            log.records.add(new LogRecord(position, Instant.EPOCH, tenant, size, event));
         }
         slabs.grown(AT, log.records.size());
     }
@@ -60,6 +65,16 @@ class OvertakingTest {
         return overtaking.behind(cursor, end, settled).stream()
                 .map(LogRecord::position)
                 .toList();
+    }
+
+    @Test
+    void a_few_large_events_are_as_much_as_many_small_ones_and_are_not_collected() {
+        add("n".repeat(20), settings.slabBytes() / 4);
+        add("q");
+        for (int look = 0; look < 5; look++) {
+            assertThat(behind(0, 2, Map.of())).isSubsetOf(20L);
+        }
+        assertThat(behind(0, 2, Map.of())).containsExactly(20L);
     }
 
     /** A slab that grew and shrank took an event out of sight, and the next of its entity came before it. */

@@ -3,6 +3,7 @@ package dev.fanout.internal.cursor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.Settings;
 import java.time.Duration;
 import java.util.function.IntToLongFunction;
 import org.junit.jupiter.api.Test;
@@ -11,7 +12,8 @@ class PaceTest {
 
     private static final int MOST = 4_096;
 
-    private final Pace pace = new Pace(MOST, 1 << 20, 512);
+    private final Pace pace =
+            new Pace(new Budget(Settings.defaults().slabRecords(MOST).slabBytes(1 << 20)), 512);
 
     @Test
     void steps_of_a_slow_projection_last_about_a_second() {

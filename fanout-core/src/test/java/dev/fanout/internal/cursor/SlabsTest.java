@@ -26,7 +26,7 @@ class SlabsTest {
     private static final StreamPartition ELSEWHERE = new StreamPartition(1, 1);
 
     /** Keeps 20 records without payload. */
-    private final Slabs slabs = new Slabs(Settings.defaults().slabRecords(10).memoryBytes(20 * 256));
+    private final Slabs slabs = new Slabs(Settings.defaults().slabRecords(10).memoryBytes(16 * 20 * 256));
 
     private int reads;
 

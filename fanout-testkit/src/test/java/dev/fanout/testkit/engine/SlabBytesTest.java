@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Append;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
@@ -16,6 +17,7 @@ import dev.fanout.testkit.spi.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -68,5 +70,27 @@ class SlabBytesTest {
         }
         time.pass(Duration.ofSeconds(20));
         assertThat(slabs).containsExactly(3, 3, 3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {40, 100})
+    void the_slabs_of_all_children_together_fit_into_the_memory_of_the_node(int children) throws Exception {
+        int memory = 4 << 20;
+        FanoutBuilder<MemoryTransaction> builder =
+                Fanout.builder(database.connect(time))
+                        .settings(Settings.defaults().memoryBytes(memory))
+                        .stream("assets", s -> s.entities("asset"));
+        for (int i = 0; i < children; i++) {
+            builder.child("late-" + i, c -> c.of("assets").projection(new Late()));
+        }
+        Fanout<MemoryTransaction> fanout = builder.build();
+        fanout.start();
+        time.pass(Duration.ofSeconds(3));
+        fanout.inTransaction(tx -> fanout.append(
+                tx, Collections.nCopies(50, Append.to("asset", "1").event("changed", "x".repeat(10_000)))));
+        time.pass(Duration.ofSeconds(20));
+
+        assertThat(slabs.stream().mapToInt(Integer::intValue).sum()).isEqualTo(50 * children);
+        assertThat(Collections.max(slabs) * 10_000 * children).isBetween(memory / 2, memory);
     }
 }

@@ -6,8 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Applied;
 import dev.fanout.CodecException;
+import dev.fanout.LagLimits;
 import dev.fanout.Outcome;
 import dev.fanout.ParkedEntity;
+import dev.fanout.Status;
 import dev.fanout.postgres.tests.kit.Accounts;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -147,14 +149,21 @@ class FailingEventsTest {
 
     /** Scar 32: the write of the dead letter itself threw, and the partition was wedged but not marked. */
     @Test
-    void an_event_that_cannot_even_be_set_aside_is_tried_until_it_can() {
+    void an_event_that_cannot_even_be_set_aside_marks_its_partition_and_is_tried_until_it_can() {
         table.behaves(event -> event.entity().id().equals("bad") ? Outcome.park("never") : Outcome.applied());
-        try (Yard yard = Yard.with(database, child -> child.projection(table))) {
+        LagLimits soon = LagLimits.defaults().late(Duration.ofMillis(300)).stuck(Duration.ofMillis(600));
+        try (Yard yard = Yard.with(database, builder -> builder.lagLimits(soon), child -> child.projection(table))) {
             database.execute("create function refuse() returns trigger language plpgsql as $$ begin"
                     + " raise exception 'no room for parked events'; end $$;"
                     + " create trigger refuse before insert on fanout.parked_event execute function refuse()");
             yard.append(List.of("a", "bad", "b"));
-            await().atMost(Engines.PATIENCE).until(() -> table.count() > 0);
+            await().atMost(Engines.PATIENCE)
+                    .untilAsserted(() -> assertThat(yard.status()
+                                    .failure()
+                                    .map(Status.Failure::cause)
+                                    .orElse(""))
+                            .contains("no room for parked events"));
+            await().atMost(Engines.PATIENCE).until(() -> yard.status().lag().state() == Status.State.STUCK);
             assertThat(yard.parked()).isEmpty();
             assertThat(yard.fanout.status().isDrained()).isFalse();
             Accounts.assertConserved(database);

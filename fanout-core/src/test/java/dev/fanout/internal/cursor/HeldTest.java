@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cursor;
+
+import static dev.fanout.internal.cursor.Records.record;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Outcome;
+import dev.fanout.Settings;
+import dev.fanout.internal.TestPlatform;
+import dev.fanout.internal.step.Backoff;
+import dev.fanout.spi.LogRecord;
+import java.io.IOException;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class HeldTest {
+
+    private final Held held = new Held(
+            new Health(),
+            Settings.defaults(),
+            new Backoff(new TestPlatform(), Duration.ofSeconds(1), Duration.ofSeconds(1)));
+
+    /** The heap grew for as long as an outage lasted. */
+    @Test
+    void an_entity_that_is_held_keeps_no_event_in_memory() {
+        WeakReference<LogRecord> record = failed(record(0, 7, 1));
+        System.gc();
+
+        assertThat(held.entities()).containsExactly(7L);
+        assertThat(record.get()).isNull();
+    }
+
+    private WeakReference<LogRecord> failed(LogRecord record) {
+        held.failed(record, Outcome.failed(new IOException("down")), 0);
+        return new WeakReference<>(record);
+    }
+}
