@@ -516,6 +516,11 @@
               <proc>none</proc>
               <compilerArgs combine.self="override"/>
               <annotationProcessorPaths combine.self="override"/>
+              <!-- half of the testkit, and only tests need it -->
+              <excludes>
+                <exclude>dev/fanout/testkit/contract/**</exclude>
+                <exclude>dev/fanout/testkit/simulation/**</exclude>
+              </excludes>
             </configuration>
           </plugin>
         </plugins>

@@ -2,6 +2,7 @@
 package dev.fanout.examples.jdkcatalog;
 
 import dev.fanout.Event;
+import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -12,9 +13,13 @@ import org.apache.lucene.analysis.Analyzer;
 import org.apache.lucene.analysis.standard.StandardAnalyzer;
 import org.apache.lucene.document.Document;
 import org.apache.lucene.document.Field.Store;
+import org.apache.lucene.document.NumericDocValuesField;
 import org.apache.lucene.document.StoredField;
 import org.apache.lucene.document.StringField;
 import org.apache.lucene.document.TextField;
+import org.apache.lucene.index.DocValues;
+import org.apache.lucene.index.LeafReader;
+import org.apache.lucene.index.NumericDocValues;
 import org.apache.lucene.index.Term;
 import org.apache.lucene.search.BooleanClause.Occur;
 import org.apache.lucene.search.BooleanQuery;
@@ -45,6 +50,7 @@ final class AssetDocument {
         Document document = new Document();
         document.add(new StringField(ID, event.entity().id(), Store.YES));
         document.add(new StoredField(GATE_VERSION, event.gateVersion()));
+        document.add(new NumericDocValuesField(GATE_VERSION, event.gateVersion()));
         document.add(new StringField(RETIRED, Boolean.toString(event.deleted()), Store.YES));
         if (!event.deleted()) {
             Asset asset = Objects.requireNonNull(event.payload().as(Asset.class), "payload");
@@ -64,6 +70,12 @@ final class AssetDocument {
     /** The version that a document was made of. */
     static long version(Document document) {
         return document.getField(GATE_VERSION).numericValue().longValue();
+    }
+
+    /** The same, without unpacking the document. */
+    static long version(LeafReader segment, int document) throws IOException {
+        NumericDocValues versions = DocValues.getNumeric(segment, GATE_VERSION);
+        return versions.advanceExact(document) ? versions.longValue() : 0;
     }
 
     /** A document in a line, for people. */

@@ -9,12 +9,13 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.lucene.document.Document;
+import org.apache.lucene.index.CodecReader;
 import org.apache.lucene.index.DirectoryReader;
-import org.apache.lucene.search.IndexSearcher;
-import org.apache.lucene.search.MatchAllDocsQuery;
-import org.apache.lucene.search.ScoreDoc;
+import org.apache.lucene.index.LeafReaderContext;
+import org.apache.lucene.index.StoredFields;
 import org.apache.lucene.store.Directory;
 import org.apache.lucene.store.FSDirectory;
+import org.apache.lucene.util.Bits;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,13 +28,23 @@ record IndexContents(Map<String, List<Document>> byId) {
     static IndexContents read(Path path) throws IOException {
         try (Directory directory = FSDirectory.open(path);
                 DirectoryReader reader = DirectoryReader.open(directory)) {
-            IndexSearcher searcher = new IndexSearcher(reader);
             Map<String, List<Document>> byId = new HashMap<>();
-            for (ScoreDoc hit : searcher.search(new MatchAllDocsQuery(), Integer.MAX_VALUE).scoreDocs) {
-                Document document = searcher.storedFields().document(hit.doc);
-                byId.merge(document.get(AssetDocument.ID), List.of(document), IndexContents::both);
+            for (LeafReaderContext leaf : reader.leaves()) {
+                read((CodecReader) leaf.reader(), byId);
             }
             return new IndexContents(byId);
+        }
+    }
+
+    private static void read(CodecReader segment, Map<String, List<Document>> byId) throws IOException {
+        // made for reading in order: it unpacks a block of documents once, and not for each of them
+        StoredFields fields = segment.getFieldsReader().getMergeInstance();
+        Bits live = segment.getLiveDocs();
+        for (int number = 0; number < segment.maxDoc(); number++) {
+            if (live == null || live.get(number)) {
+                Document document = fields.document(number);
+                byId.merge(document.get(AssetDocument.ID), List.of(document), IndexContents::both);
+            }
         }
     }
 

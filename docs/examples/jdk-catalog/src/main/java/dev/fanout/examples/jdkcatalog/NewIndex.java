@@ -21,7 +21,7 @@ import java.util.Map;
 final class NewIndex {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);
-    private static final Duration PACE = Duration.ofMillis(100);
+    private static final Duration PACE = Duration.ofMillis(500);
     private static final List<String> WORDS = List.of("Exception");
 
     private final Node node;

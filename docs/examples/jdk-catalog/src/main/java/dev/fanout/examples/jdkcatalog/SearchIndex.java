@@ -19,7 +19,6 @@ import org.apache.lucene.search.Query;
 import org.apache.lucene.search.ReferenceManager.RefreshListener;
 import org.apache.lucene.search.ScoreDoc;
 import org.apache.lucene.search.SearcherManager;
-import org.apache.lucene.search.TermQuery;
 import org.apache.lucene.search.TopDocs;
 import org.apache.lucene.store.Directory;
 import org.apache.lucene.store.FSDirectory;
@@ -91,7 +90,7 @@ final class SearchIndex implements Projection, AutoCloseable {
 
     /** The version that searches find, 0 for none. */
     long versionOf(String id) throws IOException {
-        return open().searching(searcher -> versionOf(id, searcher));
+        return open().searching(searcher -> new Versions(searcher.getIndexReader()).of(id));
     }
 
     /** Waits until searches find a version, or a newer one. */
@@ -122,11 +121,12 @@ final class SearchIndex implements Projection, AutoCloseable {
 
     private static List<Outcome> write(List<Event> slab, Session index) throws IOException {
         return index.searching(searcher -> {
+            Versions versions = new Versions(searcher.getIndexReader());
             Map<String, Long> written = new HashMap<>();
             List<Outcome> outcomes = new ArrayList<>();
             for (Event event : slab) {
                 String id = event.entity().id();
-                long held = written.containsKey(id) ? written.get(id) : versionOf(id, searcher);
+                long held = written.containsKey(id) ? written.get(id) : versions.of(id);
                 if (event.gateVersion() > held) {
                     index.writer().updateDocument(AssetDocument.key(id), AssetDocument.of(event));
                     written.put(id, event.gateVersion());
@@ -139,13 +139,6 @@ final class SearchIndex implements Projection, AutoCloseable {
 
     private static Outcome outcome(Event event, long held) {
         return event.gateVersion() >= held ? Outcome.applied() : Outcome.skip("the index holds version " + held);
-    }
-
-    private static long versionOf(String id, IndexSearcher searcher) throws IOException {
-        TopDocs found = searcher.search(new TermQuery(AssetDocument.key(id)), 1);
-        return found.scoreDocs.length == 0
-                ? 0
-                : AssetDocument.version(searcher.storedFields().document(found.scoreDocs[0].doc));
     }
 
     private Session open() throws IOException {

@@ -40,7 +40,7 @@ final class Tour {
             Predicate<String> modules, int updates, Duration pace, int hot, int changesEach, int batch, int changed) {
 
         static Scale whole() {
-            return new Scale(module -> true, 500, Duration.ofMillis(20), 50, 250, 400, 200);
+            return new Scale(module -> true, 250, Duration.ofMillis(20), 50, 125, 400, 200);
         }
     }
 
