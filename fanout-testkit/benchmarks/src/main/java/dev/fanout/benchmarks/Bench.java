@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import javax.sql.DataSource;
 
 /** What every figure needs: a durable server, fresh databases with each way's tables, and where results go. */
 final class Bench implements AutoCloseable {
@@ -59,7 +60,12 @@ final class Bench implements AutoCloseable {
 
     /** Does work on a fresh database that nothing else touches. */
     <R> R fresh(Ways kind, Work<R> work) throws SQLException {
-        try (TestDatabase database = template(kind).newDatabase();
+        return copy(templates.computeIfAbsent(kind, way -> backlog(way, 0)), kind, work);
+    }
+
+    /** The same on a copy of a {@link #backlog}. */
+    static <R> R copy(DatabaseTemplate template, Ways kind, Work<R> work) throws SQLException {
+        try (TestDatabase database = template.newDatabase();
                 Way way = kind.on(Address.of(database))) {
             return work.on(way, database);
         }
@@ -96,17 +102,20 @@ final class Bench implements AutoCloseable {
         server.close();
     }
 
-    private DatabaseTemplate template(Ways kind) {
-        return templates.computeIfAbsent(
-                kind,
-                way -> server.template(source -> {
-                    try (Connection connection = source.getConnection()) {
-                        String url = connection.getMetaData().getURL();
-                        way.on(new Address(url, server.user(), server.password()))
-                                .close();
-                    } catch (SQLException e) {
-                        throw new IllegalStateException(e);
-                    }
-                }));
+    /** A database in which so many events wait: appending them takes longer than draining them, and than copying. */
+    DatabaseTemplate backlog(Ways kind, int events) {
+        return server.template(source -> {
+            try (Way way = kind.on(address(source))) {
+                way.fill(events);
+            } catch (SQLException e) {
+                throw new IllegalStateException(e);
+            }
+        });
+    }
+
+    private Address address(DataSource source) throws SQLException {
+        try (Connection connection = source.getConnection()) {
+            return new Address(connection.getMetaData().getURL(), server.user(), server.password());
+        }
     }
 }

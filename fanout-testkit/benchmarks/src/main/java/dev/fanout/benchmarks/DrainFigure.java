@@ -5,6 +5,7 @@ import static dev.fanout.benchmarks.Ways.FANOUT;
 import static dev.fanout.benchmarks.Ways.LOOP_BY_HAND;
 
 import dev.fanout.benchmarks.Way.Delivery;
+import dev.fanout.testkit.DatabaseTemplate;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,23 +26,22 @@ final class DrainFigure implements Figure {
 
     @Override
     public void measure(Bench bench) throws SQLException {
-        warmUp(bench);
         besideTheLoop(bench);
         flatness(bench);
         snapshot(bench);
     }
 
-    private static void warmUp(Bench bench) throws SQLException {
-        rate(bench, LOOP_BY_HAND, bench.form().drain(), false);
-        rate(bench, FANOUT, bench.form().drain(), false);
-    }
-
     private static void besideTheLoop(Bench bench) throws SQLException {
-        int events = bench.form().drain();
         Rounds rates = new Rounds();
-        for (int round = 0; round < bench.form().drainRounds(); round++) {
-            for (Ways way : Bench.inTurn(round, LOOP_BY_HAND, FANOUT)) {
-                rates.add(way, rate(bench, way, events, false));
+        try (Backlog loop = Backlog.of(bench, LOOP_BY_HAND, bench.form().drain());
+                Backlog fanout = Backlog.of(bench, FANOUT, bench.form().drain())) {
+            // not counted: the code is being compiled
+            loop.drain(false);
+            fanout.drain(false);
+            for (int round = 0; round < bench.form().drainRounds(); round++) {
+                for (Ways way : Bench.inTurn(round, LOOP_BY_HAND, FANOUT)) {
+                    rates.add(way, (way == FANOUT ? fanout : loop).drain(false));
+                }
             }
         }
         bench.figures().add("drain.ratio", rates.medianRatio(FANOUT, LOOP_BY_HAND), "x");
@@ -59,10 +59,13 @@ final class DrainFigure implements Figure {
     }
 
     private static double medianRate(Bench bench, int events) throws SQLException {
-        int rounds = events <= 100_000 ? bench.form().drainRounds() : 1;
+        int rounds =
+                events < 100_000 ? bench.form().drainRounds() : bench.form().snapshotRounds();
         List<Double> rates = new ArrayList<>();
-        for (int round = 0; round < rounds; round++) {
-            rates.add(rate(bench, FANOUT, events, false));
+        try (Backlog backlog = Backlog.of(bench, FANOUT, events)) {
+            for (int round = 0; round < rounds; round++) {
+                rates.add(backlog.drain(false));
+            }
         }
         double median = Statistics.median(rates);
         bench.figures().add("drain.events." + Form.sizeName(events), median, "events/s");
@@ -71,26 +74,40 @@ final class DrainFigure implements Figure {
 
     private static void snapshot(Bench bench) throws SQLException {
         List<Double> ratios = new ArrayList<>();
-        for (int round = 0; round < bench.form().snapshotRounds(); round++) {
-            double without = rate(bench, FANOUT, bench.form().snapshot(), false);
-            double with = rate(bench, FANOUT, bench.form().snapshot(), true);
-            ratios.add(with / without);
+        try (Backlog backlog = Backlog.of(bench, FANOUT, bench.form().snapshot())) {
+            for (int round = 0; round < bench.form().snapshotRounds(); round++) {
+                double without = backlog.drain(false);
+                ratios.add(backlog.drain(true) / without);
+            }
         }
         bench.figures().add("drain.snapshot", Statistics.median(ratios), "x");
         bench.figures().add("drain.snapshot.backlog", bench.form().snapshot(), "events");
     }
 
-    private static double rate(Bench bench, Ways kind, int events, boolean held) throws SQLException {
-        return bench.fresh(kind, (way, database) -> {
-            way.fill(events);
-            settle(database);
-            try (Connection holder = database.connect()) {
-                if (held) {
-                    hold(holder);
+    /** Filled once; each drain has a copy of its own. */
+    private record Backlog(Ways kind, int events, DatabaseTemplate template) implements AutoCloseable {
+
+        static Backlog of(Bench bench, Ways kind, int events) {
+            return new Backlog(kind, events, bench.backlog(kind, events));
+        }
+
+        /** Returns events a second, with a transaction held open or without. */
+        double drain(boolean held) throws SQLException {
+            return Bench.copy(template, kind, (way, database) -> {
+                settle(database);
+                try (Connection holder = database.connect()) {
+                    if (held) {
+                        hold(holder);
+                    }
+                    return rate(way, events);
                 }
-                return rate(way, events);
-            }
-        });
+            });
+        }
+
+        @Override
+        public void close() {
+            template.close();
+        }
     }
 
     /** Every drain begins with nothing left to be written or counted of the filling. */

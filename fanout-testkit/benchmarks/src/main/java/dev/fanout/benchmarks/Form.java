@@ -16,11 +16,11 @@ import java.util.Locale;
  * @param warmUpSamples how many paced appends come before those that are counted
  * @param samples how many paced appends are counted in a round
  * @param quietSamples how many appends with long pauses are counted
- * @param drainRounds how many rounds of the drains of up to 100,000
+ * @param drainRounds how many rounds of the drains of less than 100,000
  * @param drain the backlog of the drain beside the loop by hand
  * @param flat the backlogs whose rates are compared with the first's, the one of the plain {@code drain.flat} second
  * @param snapshot the backlog drained with a transaction held open
- * @param snapshotRounds how many rounds of that
+ * @param snapshotRounds how many rounds of that, and of the drains of 100,000 and more
  * @param heap how many events are rebuilt in a small heap
  * @param idle how long an idle engine's statements are counted
  * @param children how much is done with children
@@ -80,7 +80,7 @@ record Form(
      */
     record Queues(int instances, int rounds, int items, int few, int many, int snapshot, int snapshotRounds) {}
 
-    /** Under eight minutes on two cores. */
+    /** Under eight minutes on two cores, for which the large backlogs are a tenth of what the design names, or less. */
     static Form quick() {
         return new Form(
                 true,
@@ -88,18 +88,18 @@ record Form(
                 Duration.ofMillis(300),
                 Duration.ofMillis(700),
                 List.of(1, 8, 32),
-                100,
+                50,
                 100,
                 5,
                 2,
-                30_000,
-                List.of(10_000, 1_000_000),
-                100_000,
+                20_000,
+                List.of(10_000, 100_000),
+                50_000,
                 1,
                 50_000,
                 Duration.ofSeconds(10),
-                new Children(100, 1, 4_000, 16_000, 400, 100_000, Duration.ofSeconds(10), 100_000),
-                new Queues(1_000, 5, 20_000, 10_000, 100_000, 30_000, 3));
+                new Children(100, 1, 4_000, 16_000, 400, 10_000, Duration.ofSeconds(10), 100_000),
+                new Queues(1_000, 3, 20_000, 10_000, 100_000, 30_000, 3));
     }
 
     /** Everything that the design names. */
