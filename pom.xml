@@ -65,6 +65,7 @@
     <!-- the server that the tests run on; the profiles pg15, pg16 and pg18 choose another -->
     <postgres.binaries>17.11.0</postgres.binaries>
     <spring.version>6.2.12</spring.version>
+    <jpa.version>3.2.0</jpa.version>
     <hibernate.version>7.4.15.Final</hibernate.version>
     <!-- 3.20 and later need Java 21 -->
     <jooq.version>3.19.39</jooq.version>
@@ -233,6 +234,11 @@
         <version>${spring.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>jakarta.persistence</groupId>
+        <artifactId>jakarta.persistence-api</artifactId>
+        <version>${jpa.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hibernate.orm</groupId>

@@ -62,6 +62,14 @@ class ArchitectureTest {
             .dependOnClassesThat(resideInAPackage("dev.fanout..").and(resideOutsideOfPackages(CORE)));
 
     @ArchTest
+    static final ArchRule spring_is_optional = noClasses()
+            .that()
+            .resideOutsideOfPackage("dev.fanout.spring")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("org.springframework..", "dev.fanout.spring");
+
+    @ArchTest
     static final ArchRule core_reads_no_clock = noClasses()
             .that()
             .resideInAnyPackage(CORE)

@@ -88,7 +88,7 @@ class JoinedTransactionsTest {
                 .isInstanceOf(AppendRefusedException.class);
     }
 
-    /** Scar 40: the transaction is over, and the connection looks as if it were in one. */
+    /** Why there is a SpringAppender: the transaction is over, and its bare connection looks as if it were in one. */
     @Test
     void after_springs_commit_only_a_transaction_of_its_own_is_sure_to_keep_an_append() {
         try (HikariDataSource manual = new HikariDataSource()) {

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring;
+
+import dev.fanout.AppendRefusedException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.PriorityOrdered;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * The transactions on one data source that have begun and not ended.
+ *
+ * <p>Each is known by the holder of its connection, which Spring binds to the thread: so one that is suspended is out of
+ * sight until it is resumed. The holder stays bound while the callbacks after the end run, and nothing that Spring shows
+ * tells those from the time before. Hence the first of all callbacks is ours.
+ */
+final class LiveTransactions implements TransactionExecutionListener {
+
+    private final DataSource dataSource;
+    private final PlatformTransactionManager manager;
+    private final Runnable committed;
+    private final Map<Object, Live> byHolder = new ConcurrentHashMap<>();
+
+    LiveTransactions(DataSource dataSource, PlatformTransactionManager manager, Runnable committed) {
+        this.dataSource = dataSource;
+        this.manager = manager;
+        this.committed = committed;
+    }
+
+    @Override
+    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+        Object holder = TransactionSynchronizationManager.getResource(dataSource);
+        if (failure == null
+                && holder != null
+                && transaction.isNewTransaction()
+                && TransactionSynchronizationManager.isSynchronizationActive()) {
+            Live live = new Live(holder);
+            TransactionSynchronizationManager.registerSynchronization(live);
+            byHolder.put(holder, live);
+        }
+    }
+
+    /** Makes the thread's transaction one whose commit is told, or refuses. */
+    void join() {
+        Object holder = TransactionSynchronizationManager.getResource(dataSource);
+        Live live = holder == null ? null : byHolder.get(holder);
+        if (live == null || Jpa.hasEnded(manager)) {
+            throw new AppendRefusedException("the transaction manager has no live transaction on this data source and"
+                    + " thread, so nothing would commit an append: append within @Transactional before the commit,"
+                    + " or after it in a transaction of its own (REQUIRES_NEW)");
+        }
+        live.joined = true;
+    }
+
+    /** One transaction; only its own thread sees it. */
+    private final class Live implements TransactionSynchronization, PriorityOrdered {
+
+        private final Object holder;
+        private boolean joined;
+
+        Live(Object holder) {
+            this.holder = holder;
+        }
+
+        @Override
+        public int getOrder() {
+            return HIGHEST_PRECEDENCE;
+        }
+
+        @Override
+        public void afterCommit() {
+            byHolder.remove(holder);
+            if (joined) {
+                committed.run();
+            }
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            byHolder.remove(holder);
+        }
+    }
+}
