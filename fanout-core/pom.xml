@@ -19,6 +19,8 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.core</automatic.module.name>
+    <!-- every other module waits for this one, and a processor with them -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>

@@ -235,11 +235,11 @@ final class OutboxWorld implements Interleavings.World {
     private boolean isInOrder() {
         for (int i = 0; i < phases.length; i++) {
             for (int j = 0; j < phases.length; j++) {
-                boolean sameEntity = entities.charAt(i) == entities.charAt(j);
-                int at = log.indexOf(ids[i]);
-                int behind = log.indexOf(ids[j]);
-                if (sameEntity && ids[i] < ids[j] && behind >= 0 && at > behind) {
-                    return false;
+                if (entities.charAt(i) == entities.charAt(j) && ids[i] < ids[j]) {
+                    int behind = log.indexOf(ids[j]);
+                    if (behind >= 0 && log.indexOf(ids[i]) > behind) {
+                        return false;
+                    }
                 }
             }
         }
