@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 
 /**
- * A migrated database that is only ever copied: a copy costs milliseconds where a migration costs seconds.
+ * A migrated database that is only ever copied: a copy costs tens of milliseconds, a migration ten times as much.
  *
  * <p>Made by {@link PostgresServer#template}. Safe for use by many threads.
  */

@@ -16,6 +16,9 @@ import java.util.UUID;
 /** What is done to whole databases, on connections of its own to the maintenance database. */
 final class Databases {
 
+    /** The server's own template, which nobody can be connected to: a copy is refused while anyone is. */
+    private static final String EMPTY = "template0";
+
     /** Work on one connection. */
     interface Work<R> {
         R with(Connection connection) throws SQLException;
@@ -24,15 +27,17 @@ final class Databases {
     private Databases() {}
 
     static TestDatabase create(PostgresServer server) {
-        String name = newName();
-        execute(server, Sql.named("create-database", "database", name));
-        return new TestDatabase(server, name);
+        return cloneOf(server, EMPTY);
     }
 
     static TestDatabase cloneOf(PostgresServer server, String template) {
         String name = newName();
-        execute(server, Sql.fill(Sql.named("clone-database", "template", template), "database", name));
-        return new TestDatabase(server, name);
+        copy(server, template, name);
+        return new TestDatabase(server, name, template);
+    }
+
+    static void copy(PostgresServer server, String template, String database) {
+        execute(server, Sql.fill(Sql.named("clone-database", "template", template), "database", database));
     }
 
     static void seal(PostgresServer server, String template) {

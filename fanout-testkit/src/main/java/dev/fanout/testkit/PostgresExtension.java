@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * <p>Constructors and methods of tests may take a {@link TestDatabase}, a {@link DataSource} or a {@link
  * PostgresServer}. The server starts with the first class that needs it and is shared by all classes of the run, see
  * {@link PostgresServer} for where it comes from; the database is a copy of a template migrated once per run, and is
- * shared by the class's methods and nested classes.
+ * shared by the class's methods and nested classes; {@link TestDatabase#reset()} gives one of them a fresh copy.
  *
  * <p>After the class, its {@code @AfterAll} methods included, the extension fails it if two seconds later a connection
  * to the database is still open (pools made by {@link TestDatabase#pool} are closed by itself), or a thread that was

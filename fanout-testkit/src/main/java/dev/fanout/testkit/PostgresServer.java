@@ -116,7 +116,7 @@ public sealed interface PostgresServer extends AutoCloseable
      * @return the database, dropped by its {@link TestDatabase#close() close}
      */
     default TestDatabase database(String name) {
-        return new TestDatabase(this, name);
+        return new TestDatabase(this, name, null);
     }
 
     /**

@@ -25,12 +25,14 @@ public final class TestDatabase implements AutoCloseable {
 
     private final PostgresServer server;
     private final String name;
+    private final @Nullable String template;
     private final DataSource dataSource;
     private final Queue<HikariDataSource> pools = new ConcurrentLinkedQueue<>();
 
-    TestDatabase(PostgresServer server, String name) {
+    TestDatabase(PostgresServer server, String name, @Nullable String template) {
         this.server = server;
         this.name = name;
+        this.template = template;
         this.dataSource = server.dataSource(name);
     }
 
@@ -199,6 +201,20 @@ public final class TestDatabase implements AutoCloseable {
      */
     public int terminateBackends() {
         return server.terminateBackends(name);
+    }
+
+    /**
+     * Makes it again what it was when it was made, for a test that must not see what another has left: a new copy of its
+     * template, under the same name. Every connection to it is ended; pools stay open, and connect again.
+     *
+     * @throws IllegalStateException if it was found by its name and not made here, or its template is closed
+     */
+    public void reset() {
+        if (template == null) {
+            throw new IllegalStateException(this + " was not made here, so nobody knows what it was");
+        }
+        Databases.drop(server, name);
+        Databases.copy(server, template, name);
     }
 
     /** Closes its pools, ends connections that are left and drops it. */

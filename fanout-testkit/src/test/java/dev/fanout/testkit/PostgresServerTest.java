@@ -64,6 +64,21 @@ class PostgresServerTest {
     }
 
     @Test
+    void a_database_that_is_reset_is_its_template_again() {
+        try (DatabaseTemplate template = server.template(PostgresServerTest::migrate);
+                TestDatabase one = template.newDatabase()) {
+            one.execute("INSERT INTO t VALUES (1); CREATE TABLE u ()");
+            assertThatThrownBy(server.database(one.name())::reset).hasMessageContaining("not made here");
+            assertThat(one.number("SELECT count(*) FROM t")).isEqualTo(1);
+
+            one.reset();
+
+            assertThat(one.number("SELECT count(*) FROM t")).isZero();
+            assertThatThrownBy(() -> one.execute("TABLE u")).hasMessageContaining("does not exist");
+        }
+    }
+
+    @Test
     void a_migration_that_fails_leaves_no_database() {
         long before = databases();
         assertThatThrownBy(() -> server.template(dataSource -> {

@@ -44,7 +44,7 @@ class ChildrenTest {
 
     @BeforeEach
     void empty() throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     private final class AuditCopy implements Projection {

@@ -40,7 +40,7 @@ class ConsumersTest {
 
     @Test
     void by_hand_and_by_a_consumer() throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         try (HikariDataSource dataSource = database.pool(4);
                 Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
                                 "work", s -> s.entities("task"))

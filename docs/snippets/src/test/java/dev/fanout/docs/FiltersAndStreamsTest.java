@@ -73,7 +73,7 @@ class FiltersAndStreamsTest {
 
     @Test
     void streams() throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         try (HikariDataSource dataSource = database.pool(4)) {
             Projection auditTable = telling("audit");
             // snippet: child-stream

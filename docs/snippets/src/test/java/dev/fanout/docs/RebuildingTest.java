@@ -50,7 +50,7 @@ class RebuildingTest {
 
     @BeforeEach
     void empty() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     private static final AtomicInteger MAILS = new AtomicInteger();
@@ -187,7 +187,6 @@ class RebuildingTest {
 
     @Test
     void a_table_from_before() throws Exception {
-        database.execute("drop table if exists asset");
         database.execute(
                 "create table asset as select 'a' || i as id, 'name of a' || i as name from generate_series(1, 700) i");
         Names names = new Names();

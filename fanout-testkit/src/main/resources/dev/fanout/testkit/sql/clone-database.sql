@@ -1,4 +1,4 @@
 -- Makes a database that is a copy of a template.
 -- Parameters: {{database}}, {{template}}, quoted names.
--- WAL_LOG, the default, and not FILE_COPY: a small copy needs no checkpoint this way.
-CREATE DATABASE {{database}} TEMPLATE {{template}}
+-- FILE_COPY takes half the time of WAL_LOG. It costs checkpoints, but so does dropping the copy.
+CREATE DATABASE {{database}} TEMPLATE {{template}} STRATEGY FILE_COPY

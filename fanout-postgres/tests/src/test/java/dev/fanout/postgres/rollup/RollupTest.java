@@ -49,7 +49,7 @@ class RollupTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         Shop.on(database.dataSource()).close();
     }
 

@@ -45,7 +45,7 @@ class ChildStreamsTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(4);
     }
 

@@ -42,7 +42,7 @@ class ClockSteppedBackTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(6);
     }
 

@@ -51,7 +51,7 @@ class CyclesTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(8);
     }
 

@@ -32,7 +32,7 @@ class DelayTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         table.behaves(event -> {
             ages.add(database.number("select (extract(epoch from clock_timestamp() - l.committed_at) * 1000)::bigint"
                     + " from fanout.log l join fanout.event e on e.seq = l.event_seq where e.id = '" + event.id()

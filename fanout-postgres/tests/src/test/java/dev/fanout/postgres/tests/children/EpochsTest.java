@@ -37,7 +37,7 @@ class EpochsTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     /** Scar 20: a late save overwrote a reset of the cursor. */
@@ -76,7 +76,7 @@ class EpochsTest {
     @Test
     void an_owner_of_before_leaves_no_effect_in_its_own_transaction_and_the_new_attachment_gets_everything()
             throws Exception {
-        database.execute("drop table if exists told; create table told (asset text, version bigint)");
+        database.execute("create table told (asset text, version bigint)");
         CountDownLatch reached = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
         TransactionalProjection<Connection> projection = (event, tx) -> {

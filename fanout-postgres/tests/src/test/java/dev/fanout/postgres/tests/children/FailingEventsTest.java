@@ -36,8 +36,7 @@ class FailingEventsTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
-        database.execute("drop table if exists copy");
+        database.reset();
     }
 
     @Test

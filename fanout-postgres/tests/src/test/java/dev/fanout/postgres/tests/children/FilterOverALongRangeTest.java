@@ -44,7 +44,7 @@ class FilterOverALongRangeTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

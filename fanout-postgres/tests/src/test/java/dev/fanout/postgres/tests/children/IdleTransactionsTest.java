@@ -31,7 +31,7 @@ class IdleTransactionsTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

@@ -38,7 +38,7 @@ class SharedStepsTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(10);
     }
 

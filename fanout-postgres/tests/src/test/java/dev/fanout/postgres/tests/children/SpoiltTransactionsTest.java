@@ -38,8 +38,7 @@ class SpoiltTransactionsTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
-        database.execute("drop table if exists copy, promise, promised");
+        database.reset();
         database.execute(
                 "create table copy (asset text not null, version bigint not null, primary key (asset, version))");
         database.execute("create table promised (id text primary key);"

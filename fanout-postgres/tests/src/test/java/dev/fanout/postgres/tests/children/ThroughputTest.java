@@ -36,7 +36,7 @@ class ThroughputTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

@@ -42,7 +42,7 @@ class UserCodeTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @AfterEach

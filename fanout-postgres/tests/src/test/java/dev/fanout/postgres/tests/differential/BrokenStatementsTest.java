@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.fail;
 
 import dev.fanout.postgres.tests.differential.Comparison.Difference;
 import dev.fanout.testkit.FanoutTest;
-import dev.fanout.testkit.PostgresServer;
 import dev.fanout.testkit.TestDatabase;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -26,10 +25,10 @@ class BrokenStatementsTest {
     @ParameterizedTest
     @EnumSource
     void each_broken_statement_is_told_within_the_sequences_of_the_default_run(
-            BrokenStatement broken, PostgresServer server) throws Exception {
+            BrokenStatement broken, TestDatabase database) throws Exception {
         AtomicBoolean changed = new AtomicBoolean();
-        try (TestDatabase database = server.createDatabase();
-                Comparison comparison = new Comparison(database, broken.change(changed))) {
+        database.reset();
+        try (Comparison comparison = new Comparison(database, broken.change(changed))) {
             for (long seed : LongStream.concat(LongStream.of(broken.sequence()), LongStream.rangeClosed(1, SEQUENCES))
                     .toArray()) {
                 Optional<Difference> difference = comparison.run(Generator.sequence(seed));

@@ -45,8 +45,7 @@ class CrowdedPoolTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
-        database.execute("drop table if exists copy");
+        database.reset();
         database.execute(
                 "create table copy (child text, asset text, version bigint," + " primary key (child, asset, version))");
     }

@@ -32,7 +32,7 @@ class LentConnectionTest {
 
     @Test
     void a_projection_can_not_end_the_transaction_and_its_effects_stay(TestDatabase database) throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         database.execute("create table copy (id text)");
         List<String> refusals = Collections.synchronizedList(new ArrayList<>());
         List<Call> calls = List.of(
@@ -66,7 +66,7 @@ class LentConnectionTest {
 
     @Test
     void a_projection_uses_savepoints_and_the_drivers_own_ways(TestDatabase database) throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         database.execute("create table derived (id text)");
         try (Fanout<Connection> fanout = Engines.on(database.pool(4))
                 .child(

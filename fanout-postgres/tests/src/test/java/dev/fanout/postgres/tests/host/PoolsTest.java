@@ -26,7 +26,7 @@ class PoolsTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

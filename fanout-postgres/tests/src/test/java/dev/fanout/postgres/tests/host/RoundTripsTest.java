@@ -37,7 +37,7 @@ class RoundTripsTest {
     private final Fanout<Connection> fanout;
 
     RoundTripsTest(TestDatabase database) throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         proxy = TcpProxy.inFrontOf(database.jdbcUrl());
         tx = connect(proxy, database);
         store = new SkewedStore(PostgresStore.of(database.dataSource()), Duration.ZERO);

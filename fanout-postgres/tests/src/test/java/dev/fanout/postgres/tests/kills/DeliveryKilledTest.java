@@ -10,6 +10,7 @@ import dev.fanout.postgres.tests.kit.Accounts;
 import dev.fanout.postgres.tests.kit.Books;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.ChildJvm;
+import dev.fanout.testkit.DatabaseTemplate;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TestDatabase;
 import java.nio.file.Path;
@@ -41,6 +42,7 @@ class DeliveryKilledTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     private static EmbeddedPostgres server;
+    private static DatabaseTemplate migrated;
 
     @TempDir
     private Path directory;
@@ -75,6 +77,7 @@ class DeliveryKilledTest {
     @BeforeAll
     static void startServer() {
         server = EmbeddedPostgres.builder().durable().start();
+        migrated = server.template(source -> Engines.on(source).build().close());
     }
 
     @AfterAll
@@ -84,7 +87,7 @@ class DeliveryKilledTest {
 
     @BeforeEach
     void attach() {
-        database = server.createDatabase();
+        database = migrated.newDatabase();
         database.execute(Applied.TABLE);
         chronicle = directory.resolve("chronicle");
         pool = database.pool(6);

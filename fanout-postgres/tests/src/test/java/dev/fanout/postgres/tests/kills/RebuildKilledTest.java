@@ -32,7 +32,7 @@ class RebuildKilledTest {
 
     @BeforeEach
     void fresh(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

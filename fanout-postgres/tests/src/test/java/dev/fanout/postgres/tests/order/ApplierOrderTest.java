@@ -47,7 +47,7 @@ class ApplierOrderTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade; drop table if exists exact");
+        database.reset();
         appliers = new Appliers(database);
         pool = database.pool(8);
     }

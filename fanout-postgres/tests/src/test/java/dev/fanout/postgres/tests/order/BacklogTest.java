@@ -32,7 +32,7 @@ class BacklogTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @ParameterizedTest

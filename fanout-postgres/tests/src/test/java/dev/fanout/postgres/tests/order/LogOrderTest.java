@@ -40,7 +40,7 @@ class LogOrderTest {
 
     @BeforeEach
     void start() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(4);
         fanout = start(diary);
     }

@@ -51,7 +51,7 @@ class DeafNodeTest {
 
     @BeforeEach
     void begin() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         ears = TcpProxy.inFrontOf(database.jdbcUrl());
         pool = database.pool(4);
         host = Engines.on(database.dataSource()).build();

@@ -50,7 +50,7 @@ class BusyOwnerTest {
 
     @BeforeEach
     void start() throws InterruptedException {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(POOL);
         others = database.pool(POOL);
         busy = engine(pool);

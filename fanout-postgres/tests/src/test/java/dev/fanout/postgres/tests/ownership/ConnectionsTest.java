@@ -54,7 +54,7 @@ class ConnectionsTest {
     }
 
     private int mostConnections(int tenants) throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         told.set(0);
         try (HikariDataSource pool = database.pool(POOL);
                 Fanout<Connection> fanout = engine(pool, tenants)) {

@@ -64,8 +64,8 @@ class FenceTest {
 
     @BeforeEach
     void open() throws Exception {
-        database.execute(
-                "drop schema if exists fanout cascade; drop table if exists told;" + " create table told (asset text)");
+        database.reset();
+        database.execute("create table told (asset text)");
         fenced = PostgresStore.of(database.pool(2));
         unfenced = PostgresStore.of(Unfenced.of(database.dataSource()));
         Declaration declaration = new Declaration(

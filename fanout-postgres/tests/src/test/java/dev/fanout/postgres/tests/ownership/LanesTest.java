@@ -45,7 +45,7 @@ class LanesTest {
 
     @BeforeEach
     void start() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(12);
         IntStream.range(0, LANES).forEach(lane -> diaries.put("child-" + lane, new Diary()));
         ears.forEach(each -> nodes.add(node(each)));

@@ -43,7 +43,8 @@ class StoppedOwnerTest {
 
     @BeforeEach
     void start() {
-        database.execute("drop schema if exists fanout cascade; drop table if exists told; " + OwnerProcess.TABLE);
+        database.reset();
+        database.execute(OwnerProcess.TABLE);
         pool = database.pool(4);
         second = OwnerProcess.engine(pool, "second");
         Engines.append(second, "x");

@@ -98,7 +98,7 @@ class TakeOverTest {
 
     @Test
     void while_user_code_runs_no_connection_is_held_and_no_lock() throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         CountDownLatch entered = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
         Diary other = new Diary();
@@ -135,7 +135,7 @@ class TakeOverTest {
 
     @Test
     void while_a_consumer_works_no_connection_is_held_and_no_lock() throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         CountDownLatch entered = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
         try (HikariDataSource pool = database.pool(1);

@@ -39,7 +39,7 @@ class WakeHolderTest {
 
     @BeforeEach
     void start() throws SQLException {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(4);
         engine = Engines.on(pool)
                 .child(

@@ -58,7 +58,7 @@ class FanOutTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(6);
     }
 
@@ -284,7 +284,9 @@ class FanOutTest {
 
     @Test
     void an_event_that_very_many_instances_want_reaches_all_of_them() throws Exception {
-        try (Fanout<Connection> fanout = Reviews.on(pool, 1).build()) {
+        // an answer may take as long as a lease, and these statements write tens of thousands of rows
+        Settings patient = Engines.BRISK.leaseLength(Engines.PATIENCE);
+        try (Fanout<Connection> fanout = Reviews.on(pool, 1).settings(patient).build()) {
             List<InstanceSpec> many = IntStream.range(0, 21_000)
                     .mapToObj(i -> InstanceSpec.of("actor-" + i))
                     .toList();

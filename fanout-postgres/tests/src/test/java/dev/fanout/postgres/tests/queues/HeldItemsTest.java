@@ -47,7 +47,7 @@ class HeldItemsTest {
 
     @BeforeEach
     void start() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(8);
         fanout = Engines.on(pool)
                 .child("reviews", child -> child.of(Engines.STREAM).queue())

@@ -42,7 +42,7 @@ class LostConsumersTest {
     /** Two actors, and one that may have many items in flight, with three events each: five items can be claimed at once. */
     @BeforeEach
     void claimElsewhere() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(6);
         fanout = ConsumerProcess.engine(pool);
         fanout.start();

@@ -37,7 +37,7 @@ class LostFanOutTest {
 
     @Test
     void what_is_said_of_a_lost_item_is_not_taken_for_the_event_that_has_its_number_now(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         try (HikariDataSource pool = database.pool(6);
                 Fanout<Connection> fanout = Reviews.on(pool, 1).build()) {
             Queue queue = Reviews.of(fanout);

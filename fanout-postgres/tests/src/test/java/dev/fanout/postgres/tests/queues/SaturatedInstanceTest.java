@@ -48,7 +48,7 @@ class SaturatedInstanceTest {
     @Test
     void others_get_their_events_as_soon_as_where_there_is_no_saturated_instance(TestDatabase database)
             throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         try (HikariDataSource pool = database.pool(8);
                 Fanout<Connection> fanout = engine(pool)) {
             fanout.start();

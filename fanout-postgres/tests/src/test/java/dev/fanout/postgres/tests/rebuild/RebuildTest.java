@@ -51,7 +51,7 @@ class RebuildTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         table.create(database);
     }
 

@@ -95,7 +95,8 @@ class TablesBesideTest {
 
     @BeforeEach
     void fill() throws Exception {
-        database.execute("drop schema if exists fanout, derived cascade; create schema derived");
+        database.reset();
+        database.execute("create schema derived");
         new ToldTable(table(0)).create(database);
         new Tables().activate(0);
         pool = database.pool(6);

@@ -56,7 +56,7 @@ class RemovalTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     /** Scar 45: deadlocks between clean-up and work under load. A queue's ledger goes with the log, while its lines are filled and worked off. */

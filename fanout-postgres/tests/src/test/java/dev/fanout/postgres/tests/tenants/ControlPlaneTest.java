@@ -56,7 +56,7 @@ class ControlPlaneTest {
 
     @BeforeEach
     void empty() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

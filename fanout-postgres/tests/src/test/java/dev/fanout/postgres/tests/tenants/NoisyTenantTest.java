@@ -34,8 +34,7 @@ class NoisyTenantTest {
     @Test
     void events_of_a_quiet_tenant_overtake_the_backlog_and_the_transactions_stay_in_order(TestDatabase database)
             throws Exception {
-        database.execute("drop schema if exists fanout cascade");
-        database.execute("drop table if exists public.told");
+        database.reset();
         database.execute(
                 "create table public.told (no bigint generated always as identity, entity text, version bigint)");
         try (HikariDataSource pool = database.pool(6);

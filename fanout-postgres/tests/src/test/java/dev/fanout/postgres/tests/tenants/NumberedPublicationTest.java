@@ -36,7 +36,7 @@ class NumberedPublicationTest {
 
     @BeforeEach
     void build() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         fanout = Fanout.builder(PostgresStore.of(pool)).settings(Engines.BRISK).stream(
                         "orders", stream -> stream.entities("order").partitioner(Partitioner.TENANT))
                 .build();

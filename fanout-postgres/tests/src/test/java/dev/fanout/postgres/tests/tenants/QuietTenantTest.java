@@ -69,7 +69,7 @@ class QuietTenantTest {
     /** Sees that all events of the quiet tenant come before the backlog is done, and returns the ratio of their medians. */
     private double timesAsLong(TestDatabase database, Function<DataSource, Fanout<Connection>> engine)
             throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         List<Long> alone = new ArrayList<>();
         List<Long> beside = new ArrayList<>();
         try (HikariDataSource pool = database.pool(6);

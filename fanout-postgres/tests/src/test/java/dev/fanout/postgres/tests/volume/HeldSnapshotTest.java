@@ -56,7 +56,7 @@ class HeldSnapshotTest {
 
     @Test
     void gates_of_a_thousand_entities_cost_the_same_after_many_slabs() throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         try (Connection held = database.connect();
                 HikariDataSource pool = database.pool(2);
                 PostgresStore store = PostgresStore.of(pool)) {
@@ -87,7 +87,7 @@ class HeldSnapshotTest {
 
     @Test
     void a_relay_at_the_mark_does_not_read_the_dead_rows_below_it() throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         int dead = Integer.getInteger("fanout.dead", 10_000);
         Diary diary = new Diary();
         try (Connection held = database.connect()) {

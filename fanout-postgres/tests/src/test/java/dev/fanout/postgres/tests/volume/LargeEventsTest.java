@@ -47,7 +47,7 @@ class LargeEventsTest {
 
     @BeforeEach
     void empty() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test
