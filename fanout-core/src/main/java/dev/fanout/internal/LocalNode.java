@@ -56,7 +56,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final Platform platform;
     private final FanoutListener listener;
     private final Roster<T> roster;
-    private final Strangers strangers = new Strangers();
+    private final Strangers strangers;
     private volatile Slabs slabs;
     private final Membership membership;
     private final Activity heartbeat;
@@ -93,6 +93,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.drills = new Drills<>(store, roster);
         this.parts = parts;
         this.roster = roster;
+        this.strangers = new Strangers(roster.names());
         this.abilities = abilities;
         this.outages = outages;
         this.platform = store.platform();

@@ -20,18 +20,26 @@ final class Strangers {
     private final Set<String> detached = new HashSet<>();
     private Set<String> unknown = Set.of();
 
+    /** A child that was declared since the last comparison may have been attached after the layout was read. */
+    private Set<String> knownBefore;
+
+    Strangers(Set<String> known) {
+        this.knownBefore = known;
+    }
+
     void compare(Layout layout, Set<String> known) {
         Set<String> attached = layout.attachments().stream()
                 .map(Layout.Attachment::declared)
                 .collect(Collectors.toCollection(TreeSet::new));
         detached.removeAll(attached);
         for (String child : new TreeSet<>(known)) {
-            if (!attached.contains(child) && detached.add(child)) {
+            if (knownBefore.contains(child) && !attached.contains(child) && detached.add(child)) {
                 LOG.warn(
                         "child={} is declared here, and detached: it stays detached until children().attach(..) is called",
                         child);
             }
         }
+        knownBefore = known;
         attached.removeAll(known);
         if (!attached.equals(unknown) && !attached.isEmpty()) {
             LOG.info("children={} are attached, and unknown to this process: they are left to others", attached);
