@@ -83,8 +83,9 @@ public interface Children<T> {
 
     /**
      * Detaches a child, whoever runs it: nothing that it does afterwards is stored, and its cursors, gates and parked events are
-     * swept away. A call of its projection that is running may still take effect. Its rebuild is called off, and so are those of all
-     * children below the stream that it publishes to.
+     * swept away. Until its owner has heard of it, within about a {@link Settings#reconcileInterval()}, its projection may still
+     * be called, and what that writes outside of the delivery's transaction stays. Its rebuild is called off, and so are those of
+     * all children below the stream that it publishes to.
      *
      * @param child its name
      * @return false if it was not attached

@@ -103,6 +103,8 @@ class BesideTest extends ShelfScene {
         assertThat(ended(fanout).state()).isEqualTo(State.DONE);
 
         fanout.children().detach("shelf");
+        // or the owner of before may deliver the next event, too
+        await().atMost(LONG).until(() -> isUnowned("shelf"));
         fanout.children().attach("shelf");
         Appended last = change(fanout, "a1");
         assertThat(fanout.awaitApplied("shelf", last, LONG)).isEqualTo(Applied.APPLIED);
@@ -112,6 +114,12 @@ class BesideTest extends ShelfScene {
         fanout.rebuilds().start("shelf", Option.DRILL);
         assertThat(ended(fanout).cause()).isEmpty();
         assertThat(shelf.copy(shelf.serving).dropped).isFalse();
+    }
+
+    private boolean isUnowned(String child) {
+        return database.connect().leases().survey().leases().stream()
+                .filter(held -> held.resource().startsWith("child/" + child))
+                .allMatch(held -> held.node().isEmpty());
     }
 
     /** Accepted, the child would stand still for ever: it gets nothing until its store is empty. */
