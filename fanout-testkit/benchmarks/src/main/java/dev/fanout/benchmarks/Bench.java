@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import javax.sql.DataSource;
 
 /** What every figure needs: a durable server, fresh databases with each way's tables, and where results go. */
@@ -86,6 +87,14 @@ final class Bench implements AutoCloseable {
                 throw new IllegalStateException("waited " + PATIENCE + " in vain: " + what);
             }
             pause(Duration.ofNanos(500_000));
+        }
+    }
+
+    /** Waits until a count has come to a number, however long that takes while it grows. */
+    static void await(String what, LongSupplier count, long wanted) {
+        for (long seen = count.getAsLong(); seen < wanted; seen = count.getAsLong()) {
+            long before = seen;
+            await(what + ", at " + before + " of " + wanted, () -> count.getAsLong() > before);
         }
     }
 

@@ -127,7 +127,7 @@ final class DrainFigure implements Figure {
 
     private static double rate(Way way, int events) throws SQLException {
         try (Delivery delivery = way.deliver((entity, version) -> {})) {
-            Bench.await("a backlog of " + events, () -> delivery.acknowledged() >= events);
+            Bench.await("a backlog", delivery::acknowledged, events);
             return events * 1e9 / (System.nanoTime() - delivery.readyAt());
         }
     }
