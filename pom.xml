@@ -522,9 +522,11 @@
               <proc>none</proc>
               <compilerArgs combine.self="override"/>
               <annotationProcessorPaths combine.self="override"/>
-              <!-- half of the testkit, and only tests need it -->
+              <!-- most of the testkit, and only tests need it -->
               <excludes>
+                <exclude>dev/fanout/testkit/AppendRecorder.java</exclude>
                 <exclude>dev/fanout/testkit/contract/**</exclude>
+                <exclude>dev/fanout/testkit/memory/**</exclude>
                 <exclude>dev/fanout/testkit/simulation/**</exclude>
               </excludes>
             </configuration>

@@ -3,8 +3,9 @@ package dev.fanout.examples.jdkcatalog;
 
 import dev.fanout.Appended;
 import dev.fanout.Applied;
+import dev.fanout.ChildSpec;
+import dev.fanout.Children;
 import dev.fanout.Fanout;
-import dev.fanout.FanoutBuilder;
 import dev.fanout.FanoutListener;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
@@ -63,22 +64,15 @@ final class Node implements AutoCloseable {
             Projection search,
             TransactionalProjection<Connection> packages,
             FanoutListener listener) {
-        return declaring(name, dataSource, search, packages, listener).build();
-    }
-
-    private static FanoutBuilder<Connection> declaring(
-            String name,
-            DataSource dataSource,
-            Projection search,
-            TransactionalProjection<Connection> packages,
-            FanoutListener listener) {
         return Fanout.builder(PostgresStore.of(dataSource)).stream(
                         STREAM, s -> s.entities(Assets.TYPE).partitions(PARTITIONS))
+                .stream(MIRROR, s -> s.partitions(2))
                 .child(SEARCH, c -> c.of(STREAM).selfGated(search))
                 .child(PACKAGES, c -> c.of(STREAM).transactional(packages))
                 .settings(SETTINGS)
                 .listener(listener)
-                .nodeName(name);
+                .nodeName(name)
+                .build();
     }
 
     static Node build(String name, DataSource dataSource, Path indexPath) {
@@ -88,19 +82,18 @@ final class Node implements AutoCloseable {
         return new Node(fanout, index, new Assets(dataSource, fanout), deliveries);
     }
 
-    /** What the next release declares besides: a child stream and what hangs on it, a child that waits, a broken one, and a queue. */
-    static Node buildNext(String name, DataSource dataSource, Path indexPath, BrokenTrail broken) {
-        IndexCopies index = new IndexCopies(indexPath);
-        Deliveries deliveries = new Deliveries();
-        Fanout<Connection> fanout = declaring(name, dataSource, index, new PackageTable(), deliveries).stream(
-                        MIRROR, s -> s.partitions(2))
-                .child("to-mirror", c -> c.of(STREAM).fromBeginning().stream(MIRROR))
-                .child(AUDIT, c -> c.of(MIRROR).fromBeginning().transactional(new Trail(AUDIT)))
-                .child(LATER, c -> c.of(STREAM).delay(DELAY).transactional(new Trail(LATER)))
-                .child(BROKEN, c -> c.of(STREAM).transactional(broken))
-                .child(REVIEWS, c -> c.of(STREAM).queue())
-                .build();
-        return new Node(fanout, index, new Assets(dataSource, fanout), deliveries);
+    /** Attaches, while it runs: a child stream and what hangs on it, a child that waits, a broken one, and a queue. */
+    void attachMore(BrokenTrail broken) {
+        Children<Connection> children = fanout.children();
+        children.attach(child("to-mirror").of(STREAM).fromBeginning().stream(MIRROR));
+        children.attach(child(AUDIT).of(MIRROR).fromBeginning().transactional(new Trail(AUDIT)));
+        children.attach(child(LATER).of(STREAM).delay(DELAY).transactional(new Trail(LATER)));
+        children.attach(child(BROKEN).of(STREAM).transactional(broken));
+        children.attach(child(REVIEWS).of(STREAM).queue());
+    }
+
+    private static ChildSpec<Connection> child(String name) {
+        return ChildSpec.named(name);
     }
 
     Node start() {

@@ -34,7 +34,7 @@ final class Tour {
      * @param hot how many assets are fought over
      * @param changesEach how many changes each writer makes
      * @param batch how many assets are in each batch of the take-over
-     * @param changed how many assets are changed for the children of the next release
+     * @param changed how many assets are changed for the children that come late
      */
     record Scale(
             Predicate<String> modules, int updates, Duration pace, int hot, int changesEach, int batch, int changed) {
@@ -71,16 +71,19 @@ final class Tour {
         List<String> ids = workAlone();
         try (Node here = Node.build("here", dataSource, index)) {
             killAnother(here, workspace, ids);
+            grow(here, ids);
         }
-        release(ids);
     }
 
     /** What needs no other JVM. */
     void runAlone() throws Exception {
-        release(workAlone());
+        List<String> ids = workAlone();
+        try (Node here = Node.build("here", dataSource, index).start()) {
+            grow(here, ids);
+        }
     }
 
-    /** The first release; answers the ids that nothing has happened to yet. */
+    /** The first steps; answers the ids that nothing has happened to yet. */
     private List<String> workAlone() throws Exception {
         Workspace.createTables(dataSource);
         List<Asset> classes = read();
@@ -176,18 +179,16 @@ final class Tour {
         new TakeOver(here, checks, report).run(workspace, deal(ids, scale.batch()), deal(ids, scale.batch()));
     }
 
-    private void release(List<String> ids) throws Exception {
+    private void grow(Node here, List<String> ids) throws Exception {
         List<String> changed = deal(ids, scale.changed());
         String refused = changed.get(0);
         BrokenTrail broken = new BrokenTrail(Node.BROKEN, refused);
-        report.section("7. The next release declares a child stream, a child that waits " + Node.DELAY.toSeconds()
+        report.section("7. Attached while it runs: a child stream, a child that waits " + Node.DELAY.toSeconds()
                 + " s, and one that refuses " + refused);
-        try (Node next = Node.buildNext("next", dataSource, index, broken)) {
-            new NextRelease(next, broken, checks, report).run(changed, refused);
-            renew(next, deal(ids, ALIVE));
-            review(next, deal(ids, scale.changed()));
-            account(next);
-        }
+        new LateChildren(here, broken, checks, report).run(changed, refused);
+        renew(here, deal(ids, ALIVE));
+        review(here, deal(ids, scale.changed()));
+        account(here);
     }
 
     private void renew(Node here, List<String> ids) throws Exception {

@@ -13,7 +13,7 @@ import java.util.List;
  * Children that were not there before: a stream that mirrors the first one in partitions of its own, from the beginning; a
  * child that gets everything some seconds late; and one that can't take a certain asset until it is repaired.
  */
-final class NextRelease {
+final class LateChildren {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int ROUNDS = 3;
@@ -23,7 +23,7 @@ final class NextRelease {
     private final Checks checks;
     private final Report report;
 
-    NextRelease(Node node, BrokenTrail broken, Checks checks, Report report) {
+    LateChildren(Node node, BrokenTrail broken, Checks checks, Report report) {
         this.node = node;
         this.broken = broken;
         this.checks = checks;
@@ -32,13 +32,14 @@ final class NextRelease {
 
     /** Changes assets in several rounds, one of which is refused at first. */
     void run(List<String> ids, String refused) throws Exception {
-        node.start();
+        node.attachMore(broken);
         List<Appended> changes = change(ids);
         mirror(changes);
         park(changes, refused);
         requeue(changes, refused);
         delay(changes);
-        node.awaitDelivered();
+        node.awaitApplied(Node.SEARCH, changes);
+        node.awaitApplied(Node.PACKAGES, changes);
         checks.storesAgree();
     }
 
