@@ -94,7 +94,7 @@ final class HistoryReader implements Log {
     long restart(long cursor) {
         place = history.place(rebuild, partition);
         unstored = false;
-        undelivered.begin(cursor, place.entity());
+        undelivered.begin(cursor);
         boolean whole = place.version() == ALL;
         namesUpTo = whole ? place.entity() : place.entity() - 1;
         after = whole ? 0 : place.version();
@@ -172,9 +172,27 @@ final class HistoryReader implements Log {
         undelivered.look(numbers);
         turn(read.records().stream().filter(record -> !undelivered.has(record)).toList());
         long last = read.more() ? read.entity() : some.get(some.size() - 1).no();
-        entities.removeIf(one -> one.no() < last || (one.no() == last && !read.more()));
-        after = read.more() ? read.version() : 0;
-        behind = behind(last, read.more() ? read.version() : ALL, read.examined(), false);
+        boolean goesOn = read.more() && !isLeftToCursor(last, read);
+        long unread = read.more() && !goesOn ? unread(some, read) : 0;
+        entities.removeIf(one -> one.no() < last || (one.no() == last && !goesOn));
+        after = goesOn ? read.version() : 0;
+        behind = behind(last, goesOn ? read.version() : ALL, read.examined() + unread, false);
+    }
+
+    /**
+     * An entity of which an event is left to the cursor MUST end with that page. Another look may find less on its way, since gates rise
+     * and retention removes records: a later event would be taken from the history, and the gate would drop the one that was left.
+     */
+    private boolean isLeftToCursor(long entity, Page read) {
+        return read.records().stream().anyMatch(record -> record.entityNo() == entity && undelivered.has(record));
+    }
+
+    /** How many events the entity that a page ends with has behind it. */
+    private static long unread(List<Numbered> some, Page read) {
+        return some.stream()
+                .filter(one -> one.no() == read.entity())
+                .mapToLong(one -> Math.max(0, one.version() - read.version()))
+                .sum();
     }
 
     private void readNames() {

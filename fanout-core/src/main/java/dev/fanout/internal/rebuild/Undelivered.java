@@ -8,10 +8,8 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * What of the history the child had not been given when the rebuild began: its cursor brings it, in its own time. So a delay holds, and
@@ -36,12 +34,6 @@ final class Undelivered {
     private final Map<StreamPartition, Long> seen = new HashMap<>();
     private final Map<Long, Long> versions = new HashMap<>();
     private final Map<Long, Long> given = new HashMap<>();
-
-    /**
-     * Entities of which something was left to the cursor, as far as is known. MUST NOT be asked for again, since gates rise: a later
-     * event would be taken from the history, and the one that was left dropped for it.
-     */
-    private final Set<Long> left = new HashSet<>();
 
     /**
      * A child that publishes to a stream on the way.
@@ -70,12 +62,9 @@ final class Undelivered {
      * Begins anew.
      *
      * @param position where the child's cursor stands
-     * @param entity the one that the history has come to: some of it may have been left
      */
-    void begin(long position, long entity) {
+    void begin(long position) {
         versions.clear();
-        left.clear();
-        left.add(entity);
         seen.clear();
         seen.put(partition, position);
     }
@@ -83,7 +72,6 @@ final class Undelivered {
     /** Looks for what has come since, for some entities in the order of their numbers. Those before them are not asked for any more. */
     void look(List<Long> entities) {
         versions.keySet().removeIf(entity -> entity < entities.get(0));
-        left.removeIf(entity -> entity < entities.get(0));
         for (Above parent : above) {
             add(history.unpublished(parent.attachment().stream()));
             for (StreamPartition at : parent.partitions()) {
@@ -99,9 +87,7 @@ final class Undelivered {
         }
         add(history.unpublished(partition.stream()));
         read(partition, seen.getOrDefault(partition, 0L));
-        askGates(entities.stream()
-                .filter(entity -> versions.containsKey(entity) && !left.contains(entity))
-                .toList());
+        askGates(entities.stream().filter(versions::containsKey).toList());
     }
 
     /** Most often nothing is on its way, and nobody is asked. */
@@ -128,15 +114,10 @@ final class Undelivered {
         more.forEach((entity, version) -> versions.merge(entity, version, Math::min));
     }
 
-    /** Returns whether a record is left to the cursor. To be asked in the order of versions. */
+    /** Returns whether a record is left to the cursor. Until the next look, so are all later ones of its entity then. */
     boolean has(LogRecord record) {
         long entity = record.entityNo();
         long version = record.event().version();
-        boolean has =
-                version >= versions.getOrDefault(entity, Long.MAX_VALUE) && version > given.getOrDefault(entity, 0L);
-        if (has) {
-            left.add(entity);
-        }
-        return has;
+        return version >= versions.getOrDefault(entity, Long.MAX_VALUE) && version > given.getOrDefault(entity, 0L);
     }
 }

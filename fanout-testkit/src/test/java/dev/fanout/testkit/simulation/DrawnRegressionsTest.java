@@ -75,4 +75,9 @@ class DrawnRegressionsTest {
     void a_rebuild_leaves_out_nothing_that_waits_for_another_stream() {
         Simulation.seeded(3666).run();
     }
+
+    @Test
+    void a_rebuild_does_not_overtake_what_it_left_to_the_cursor_when_retention_removes_that() {
+        Simulation.seeded(29169).run();
+    }
 }

@@ -145,8 +145,15 @@ enum BrokenEngine {
             "turn(read.records().stream().filter(record -> !undelivered.has(record)).toList());",
             "turn(read.records());"),
 
+    LEFT_TO_THE_CURSOR_AND_OVERTAKEN(
+            29169,
+            "a rebuild goes on with an entity of which it has left an event to the cursor",
+            "dev.fanout.internal.rebuild.HistoryReader",
+            "boolean goesOn = read.more() && !isLeftToCursor(last, read);",
+            "boolean goesOn = read.more();"),
+
     WAITING_FOR_OTHERS_LEFT_OUT(
-            3666,
+            958,
             "a rebuild leaves out what waits in the outbox for another stream",
             "dev.fanout.testkit.memory.MemoryHistory",
             "database.outbox.events(stream)",
@@ -250,7 +257,8 @@ enum BrokenEngine {
     /** Whether it takes back what mended a fault that the simulation had found, which may be a rare one. */
     boolean isRegression() {
         return switch (this) {
-            case WAITING_FOR_OTHERS_LEFT_OUT,
+            case LEFT_TO_THE_CURSOR_AND_OVERTAKEN,
+                    WAITING_FOR_OTHERS_LEFT_OUT,
                     SET_ASIDE_AS_NEW,
                     REBUILT_EARLY,
                     HISTORY_READ_AHEAD,
