@@ -3,6 +3,7 @@ package dev.fanout.testkit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
 import dev.fanout.spi.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -10,6 +11,9 @@ import dev.fanout.testkit.spi.ReadingStore;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.LongStream;
@@ -29,6 +33,9 @@ class SimulationTest {
     /** After so many it says how far it is. */
     private static final long STRETCH = 5_000;
 
+    /** A long run goes on behind a seed that fails, since the next may show another fault; but not behind so many. */
+    private static final int ENOUGH_FAILURES = 10;
+
     @Test
     void every_invariant_holds_for_every_seed() {
         Long one = Long.getLong("fanout.seed");
@@ -38,23 +45,44 @@ class SimulationTest {
         LongAdder steps = new LongAdder();
         LongAdder records = new LongAdder();
         Map<Fault, Long> faults = new EnumMap<>(Fault.class);
-        LongStream.range(first, first + count).parallel().forEach(seed -> {
-            Report report = Simulation.seeded(seed).run();
-            assertThat(report.published()).as("seed %s", seed).isPositive();
-            steps.add(report.steps());
-            records.add(report.published());
-            synchronized (faults) {
-                report.faults().forEach((fault, times) -> faults.merge(fault, (long) times, Long::sum));
-            }
-            if (done.incrementAndGet() % STRETCH == 0) {
-                LOG.info("seeds done={} of={}", done, count);
-            }
-        });
+        NavigableMap<Long, Throwable> failures = new ConcurrentSkipListMap<>();
+        LongStream.range(first, first + count)
+                .parallel()
+                .filter(seed -> failures.size() < ENOUGH_FAILURES)
+                .mapToObj(seed -> run(seed, failures))
+                .flatMap(Optional::stream)
+                .forEach(report -> {
+                    steps.add(report.steps());
+                    records.add(report.published());
+                    synchronized (faults) {
+                        report.faults().forEach((fault, times) -> faults.merge(fault, (long) times, Long::sum));
+                    }
+                    if (done.incrementAndGet() % STRETCH == 0) {
+                        LOG.info("seeds done={} of={}", done, count);
+                    }
+                });
         LOG.info("seeds from {} on: {} tasks={} records={} faults={}", first, count, steps, records, faults);
+        if (!failures.isEmpty()) {
+            fail(
+                    "these seeds failed: " + failures.keySet(),
+                    failures.firstEntry().getValue());
+        }
         if (count >= SEEDS) {
             assertThat(faults.values())
                     .as("how often each fault happened: %s", faults)
                     .allMatch(times -> times > count / 10);
+        }
+    }
+
+    private static Optional<Report> run(long seed, Map<Long, Throwable> failures) {
+        try {
+            Report report = Simulation.seeded(seed).run();
+            assertThat(report.published()).as("seed %s", seed).isPositive();
+            return Optional.of(report);
+        } catch (AssertionError | IllegalStateException failure) {
+            LOG.error("seed {} failed", seed, failure);
+            failures.put(seed, failure);
+            return Optional.empty();
         }
     }
 
