@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.store;
 
-import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spi.Store;
 import dev.fanout.testkit.TestDatabase;
@@ -14,16 +13,17 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import javax.sql.DataSource;
 
 /**
  * The class's database, emptied for one test of the contract, with as many nodes on it as the test wants, each with a pool of
- * two.
+ * two. The pools outlast the test: a new session takes longer to plan the store's statements than a test takes.
  */
 final class PostgresHarness implements Harness<Connection> {
 
     /**
-     * Makes it as it was migrated, in milliseconds, where a new database for each test would take a tenth of a second. Sessions
-     * that are about to end may still hold locks.
+     * Makes it as it was migrated, in milliseconds, where a new database for each test would take a tenth of a second. The session
+     * of a store that was closed may still hold a lane.
      */
     private static final String EMPTY = """
             do $$
@@ -31,7 +31,8 @@ final class PostgresHarness implements Harness<Connection> {
                 name text;
             begin
                 perform pg_terminate_backend(pid, 5000) from pg_stat_activity
-                  where datname = current_database() and backend_type = 'client backend' and pid <> pg_backend_pid();
+                  where datname = current_database() and backend_type = 'client backend' and pid <> pg_backend_pid()
+                    and pid in (select pid from pg_locks where locktype = 'advisory');
                 set local session_replication_role = replica; -- so that foreign keys ask for no order
                 for name in
                     select format('%I.%I', schemaname, tablename) from pg_tables
@@ -43,31 +44,50 @@ final class PostgresHarness implements Harness<Connection> {
                 perform setval(format('%I.%I', schemaname, sequencename)::regclass, start_value, false) from pg_sequences;
             end $$""";
 
+    /** More than any test has open at once. */
+    private static final int TRANSACTIONS = 32;
+
     private final TestDatabase database;
-    private final List<HikariDataSource> pools = new ArrayList<>();
+    private final Pools pools;
     private final List<PostgresStore> stores = new ArrayList<>();
     private final List<Connection> open = new ArrayList<>();
 
-    /** Empties the database by a session that lasts: a new one would first have to read about every table. */
-    PostgresHarness(TestDatabase database, Connection cleaner) throws SQLException {
+    /**
+     * What all tests of a class connect by; closed with its database.
+     *
+     * @param cleaner empties the database
+     * @param application for the application's transactions
+     * @param nodes for the nth node of a test, as far as one had so many
+     */
+    record Pools(DataSource cleaner, DataSource application, List<DataSource> nodes) {
+
+        static Pools of(TestDatabase database) {
+            return new Pools(database.pool(1), database.pool(TRANSACTIONS), new ArrayList<>());
+        }
+    }
+
+    PostgresHarness(TestDatabase database, Pools pools) throws SQLException {
         this.database = database;
-        try (Statement statement = cleaner.createStatement()) {
+        this.pools = pools;
+        try (Connection cleaner = pools.cleaner().getConnection();
+                Statement statement = cleaner.createStatement()) {
             statement.execute(EMPTY);
         }
     }
 
     @Override
     public Store<Connection> connect() {
-        HikariDataSource pool = database.pool(2);
-        pools.add(pool);
-        PostgresStore store = PostgresStore.of(pool);
+        if (pools.nodes().size() == stores.size()) {
+            pools.nodes().add(database.pool(2));
+        }
+        PostgresStore store = PostgresStore.of(pools.nodes().get(stores.size()));
         stores.add(store);
         return store;
     }
 
     @Override
     public Connection begin() throws SQLException {
-        Connection tx = database.connect();
+        Connection tx = pools.application().getConnection();
         tx.setAutoCommit(false);
         open.add(tx);
         return tx;
@@ -116,6 +136,5 @@ final class PostgresHarness implements Harness<Connection> {
             tx.close();
         }
         stores.forEach(PostgresStore::close);
-        pools.forEach(HikariDataSource::close);
     }
 }

@@ -7,13 +7,12 @@ import dev.fanout.testkit.contract.Harness;
 import dev.fanout.testkit.contract.StoreContract;
 import java.sql.Connection;
 import java.sql.SQLException;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
 @FanoutTest
 class PostgresStoreContractTest extends StoreContract<Connection> {
 
-    private static Connection cleaner;
+    private static PostgresHarness.Pools pools;
 
     private final TestDatabase database;
 
@@ -22,18 +21,13 @@ class PostgresStoreContractTest extends StoreContract<Connection> {
     }
 
     @BeforeAll
-    static void prepare(TestDatabase database) throws SQLException {
+    static void prepare(TestDatabase database) {
         database.execute("create table host (key text primary key, value text not null)");
-        cleaner = database.connect();
-    }
-
-    @AfterAll
-    static void end() throws SQLException {
-        cleaner.close();
+        pools = PostgresHarness.Pools.of(database);
     }
 
     @Override
     protected Harness<Connection> harness() throws SQLException {
-        return new PostgresHarness(database, cleaner);
+        return new PostgresHarness(database, pools);
     }
 }
