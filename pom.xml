@@ -27,6 +27,8 @@
     <module>fanout-testkit/benchmarks</module>
     <module>docs/examples/jdk-catalog</module>
     <module>docs/snippets</module>
+    <!-- last: its simulations keep every processor busy that the others leave -->
+    <module>fanout-testkit/tests</module>
   </modules>
 
   <properties>
@@ -45,6 +47,9 @@
     <doclint.groups>all,-missing</doclint.groups>
     <!-- of the JVMs that run the tests: none lives long enough to be worth a second compiler -->
     <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
+    <!-- what the default run leaves to the profile long: tests with this tag, and the bug checker on code that only tests run -->
+    <excludedGroups>long</excludedGroups>
+    <errorprone.excluded>-XepExcludedPaths:.*[/\\]dev[/\\]fanout[/\\](benchmarks|testkit[/\\](contract|memory|simulation))[/\\].*</errorprone.excluded>
 
     <slf4j.version>2.0.17</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -336,7 +341,7 @@
               <arg>-Werror</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.fanout</arg>
+              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.fanout ${errorprone.excluded}</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>
@@ -479,6 +484,27 @@
   </build>
 
   <profiles>
+    <!-- what the default run leaves out, and no other test; with clean, or nothing is compiled and checked again -->
+    <profile>
+      <id>long</id>
+      <properties>
+        <groups>long</groups>
+        <excludedGroups/>
+        <errorprone.excluded/>
+      </properties>
+    </profile>
+    <!-- a test that is asked for by its name runs, however long it is -->
+    <profile>
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups/>
+      </properties>
+    </profile>
     <profile>
       <id>pg15</id>
       <properties>

@@ -19,8 +19,6 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.testkit</automatic.module.name>
-    <!-- simulations run on one thread each: two JVMs halve them -->
-    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>
@@ -58,23 +56,6 @@
       <artifactId>testcontainers-postgresql</artifactId>
       <optional>true</optional>
     </dependency>
-
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <!-- runs test classes that must fail -->
-    <dependency>
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-testkit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-simple</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
@@ -107,27 +88,6 @@
     Not optional, although the BOM says so of the arm archives: a user of the testkit would be left without.
   -->
   <profiles>
-    <!-- seeds beyond the default run's; -Dfanout.seeds=N for another number -->
-    <profile>
-      <id>soak</id>
-      <properties>
-        <fanout.seeds>100000</fanout.seeds>
-        <!-- an hour of the same code is worth the second compiler -->
-        <argLine>-XX:+UseSerialGC</argLine>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables>
-                <fanout.seeds>${fanout.seeds}</fanout.seeds>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
     <profile>
       <id>postgres-linux-amd64</id>
       <activation>

@@ -93,6 +93,9 @@
     <!-- twenty kills of the process and of the server where the default run has three of each -->
     <profile>
       <id>kills</id>
+      <properties>
+        <excludedGroups/>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -131,6 +134,9 @@
     <!-- the sizes and times that a default run can't spend -->
     <profile>
       <id>volume</id>
+      <properties>
+        <excludedGroups/>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -12,6 +12,7 @@ import dev.fanout.spi.StreamPartition;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,8 +29,7 @@ class FrontierTrackerTest {
         "XYZ, 9, 1000, 1",
         "XYZ, 1, 1000, 1",
         "XYZ, 2, 1,    1",
-        "XYZ, 9, 1,    1",
-        "XXYZ, 2, 2,    0"
+        "XYZ, 9, 1,    1"
     })
     void every_committed_row_is_published_once_and_in_order_whatever_the_interleaving(
             String entities, int limit, int maxRanges, int newLeaders) {
@@ -37,6 +37,12 @@ class FrontierTrackerTest {
                                 new OutboxWorld(entities, limit, maxRanges, newLeaders, OutboxWorld.Broken.NOTHING))
                         .violation())
                 .isEmpty();
+    }
+
+    @Test
+    @Tag("long")
+    void so_it_is_with_four_writers() {
+        every_committed_row_is_published_once_and_in_order_whatever_the_interleaving("XXYZ", 2, 2, 0);
     }
 
     @ParameterizedTest

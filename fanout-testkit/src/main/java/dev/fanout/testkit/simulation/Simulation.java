@@ -165,7 +165,7 @@ public final class Simulation {
     }
 
     static String commandFor(long seed) {
-        return "mvn -pl fanout-testkit -am test -Dtest=SimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dfanout.seed="
+        return "mvn -pl fanout-testkit/tests -am test -Dtest=SimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dfanout.seed="
                 + seed;
     }
 }

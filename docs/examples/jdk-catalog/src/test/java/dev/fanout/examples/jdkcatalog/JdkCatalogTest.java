@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ class JdkCatalogTest {
     private final ByteArrayOutputStream shown = new ByteArrayOutputStream();
 
     @Test
+    @Tag("long")
     void every_claim_of_the_example_holds(TestDatabase database, @TempDir Path directory) throws Exception {
         Report report = new Report(new PrintStream(shown, true, StandardCharsets.UTF_8));
 

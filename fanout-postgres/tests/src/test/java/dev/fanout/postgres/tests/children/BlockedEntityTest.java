@@ -12,6 +12,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * wait with it, one half of them costs three times the other.
  */
 @FanoutTest
+@Tag("long")
 class BlockedEntityTest {
 
     private static final int HALF = Integer.getInteger("fanout.blocked", 20_000) / 2;

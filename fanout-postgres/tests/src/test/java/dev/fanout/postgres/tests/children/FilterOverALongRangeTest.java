@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -48,6 +49,7 @@ class FilterOverALongRangeTest {
     }
 
     @Test
+    @Tag("long")
     void a_filter_that_matches_nothing_survives_a_restart_without_a_rescan_and_shows_no_lag() throws Exception {
         try (HikariDataSource pool = database.pool(4)) {
             Appended last = fill(pool);

@@ -32,6 +32,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.Test;
  * children of every kind are at work; one of them also writes to it by itself, as its foreign store. For 5 seconds by default;
  * the profile {@code volume} says a minute.
  */
+@Tag("long")
 class ServerDownTest {
 
     private static final Duration DOWN = Duration.ofSeconds(Integer.getInteger("fanout.down", 5));

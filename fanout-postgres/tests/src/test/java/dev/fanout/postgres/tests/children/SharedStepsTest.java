@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The steps of many children share commits, and nothing else. */
@@ -68,6 +69,7 @@ class SharedStepsTest {
     }
 
     @Test
+    @Tag("long")
     void children_that_come_and_go_while_others_share_commits_cause_no_deadlock_and_fail_nobody() {
         int children = 16;
         Random random = new Random(3);

@@ -21,6 +21,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Children that take several entities at once, and children that need the newest event only. */
@@ -40,6 +41,7 @@ class ThroughputTest {
     }
 
     @Test
+    @Tag("long")
     void calls_at_once_keep_the_order_of_each_entity_under_load_and_failures() {
         Set<String> within = ConcurrentHashMap.newKeySet();
         AtomicInteger calls = new AtomicInteger();

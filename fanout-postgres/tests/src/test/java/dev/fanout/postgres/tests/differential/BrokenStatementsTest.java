@@ -10,6 +10,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
@@ -17,6 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /** A comparison that finds nothing proves nothing unless it finds what is there. */
 @FanoutTest
+@Tag("long")
 class BrokenStatementsTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokenStatementsTest.class);

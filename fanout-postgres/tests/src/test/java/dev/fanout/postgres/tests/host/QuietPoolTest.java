@@ -7,10 +7,12 @@ import dev.fanout.testkit.ChildJvm;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scar 13: a pooled connection was used for listening, reported as a leak and recycled. */
 @FanoutTest
+@Tag("long")
 class QuietPoolTest {
 
     /** Longer than the leak detection's two seconds; the profile {@code volume} outlives the pool's connections too. */

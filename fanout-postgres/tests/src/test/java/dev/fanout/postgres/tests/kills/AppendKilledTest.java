@@ -188,7 +188,7 @@ class AppendKilledTest {
 
     private ChildJvm appender() {
         return ChildJvm.running(AppenderProcess.class)
-                .options("-Xmx64m", "-XX:TieredStopAtLevel=1")
+                .options("-Xmx64m", "-XX:+UseSerialGC")
                 .arguments(database.jdbcUrl(), database.user(), asset)
                 .start();
     }

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -105,6 +106,7 @@ class DeliveryKilledTest {
 
     @ParameterizedTest
     @EnumSource(DeliveryPoint.class)
+    @Tag("long")
     void nothing_is_lost_with_the_process(DeliveryPoint point) throws Exception {
         append();
         try (StandStill still = stillAt(point);
@@ -125,6 +127,7 @@ class DeliveryKilledTest {
 
     @ParameterizedTest
     @EnumSource(DeliveryPoint.class)
+    @Tag("long")
     void nothing_is_lost_with_the_server(DeliveryPoint point) throws Exception {
         loseAt(point, still -> {
             server.kill();
@@ -212,7 +215,7 @@ class DeliveryKilledTest {
 
     private ChildJvm process(DeliveryPoint point) {
         return ChildJvm.running(DeliveryProcess.class)
-                .options("-Xmx64m", "-XX:TieredStopAtLevel=1")
+                .options("-Xmx64m", "-XX:+UseSerialGC")
                 .arguments(database.jdbcUrl(), database.user(), chronicle.toString(), point.name())
                 .start();
     }

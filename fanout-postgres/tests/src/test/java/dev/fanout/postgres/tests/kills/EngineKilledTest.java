@@ -82,7 +82,7 @@ class EngineKilledTest {
 
     private ChildJvm engine(Hits hits) {
         return ChildJvm.running(EngineProcess.class)
-                .options("-Xmx64m", "-XX:TieredStopAtLevel=1")
+                .options("-Xmx64m", "-XX:+UseSerialGC")
                 .arguments(database.jdbcUrl(), database.user(), chronicle.toString(), hits.name())
                 .start();
     }

@@ -18,9 +18,11 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The process is killed while it passes records on to child streams, three levels deep, and another takes over. */
+@Tag("long")
 class ForwardKilledTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -134,7 +136,7 @@ class ForwardKilledTest {
 
     private ChildJvm engine() {
         return ChildJvm.running(ForwardingProcess.class)
-                .options("-Xmx64m", "-XX:TieredStopAtLevel=1")
+                .options("-Xmx64m", "-XX:+UseSerialGC")
                 .arguments(database.jdbcUrl(), database.user())
                 .start();
     }

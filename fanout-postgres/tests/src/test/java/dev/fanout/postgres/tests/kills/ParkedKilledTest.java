@@ -18,9 +18,11 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The process is killed with entities parked, wishes for them pending, and records on their way to a child stream. */
+@Tag("long")
 class ParkedKilledTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -134,7 +136,7 @@ class ParkedKilledTest {
     private ChildJvm engine(String mood) {
         List<String> arguments = List.of(database.jdbcUrl(), database.user(), mood);
         return ChildJvm.running(ParkingProcess.class)
-                .options("-Xmx64m", "-XX:TieredStopAtLevel=1")
+                .options("-Xmx64m", "-XX:+UseSerialGC")
                 .arguments(arguments.toArray(String[]::new))
                 .start();
     }

@@ -21,10 +21,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A rebuild goes on where it was when the process that did it is killed, at whatever point. */
 @FanoutTest
+@Tag("long")
 class RebuildKilledTest {
 
     private static final int KILLS = Integer.getInteger("fanout.kills", 3);
@@ -118,7 +120,7 @@ class RebuildKilledTest {
 
     private static void killAt(Class<?> program, Enum<?> point, TestDatabase database) {
         try (ChildJvm process = ChildJvm.running(program)
-                .options("-Xmx64m", "-XX:TieredStopAtLevel=1")
+                .options("-Xmx64m", "-XX:+UseSerialGC")
                 .arguments(database.jdbcUrl(), database.user(), point.name())
                 .start()) {
             process.awaitLine("in flight", Engines.PATIENCE);

@@ -20,6 +20,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the status and the views say of a child that is rebuilt in place. */
@@ -89,6 +90,7 @@ class RebuildLagTest {
     }
 
     @Test
+    @Tag("long")
     void the_log_tells_how_far_a_rebuild_is_and_that_it_has_ended() {
         try (Warnings log = new Warnings()) {
             fanout.rebuilds().start("search");

@@ -14,10 +14,12 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scar 21 with real processes, all told to go at once. */
 @FanoutTest
+@Tag("long")
 class ProcessesStartTogetherTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -30,7 +32,7 @@ class ProcessesStartTogetherTest {
         try {
             for (int i = 0; i < PROCESSES; i++) {
                 processes.add(ChildJvm.running(StartingProcess.class)
-                        .options("-Xmx64m", "-XX:TieredStopAtLevel=1")
+                        .options("-Xmx64m", "-XX:+UseSerialGC")
                         .arguments(database.jdbcUrl(), database.user())
                         .start());
             }

@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -36,6 +37,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** A network that swallows everything, and resets nothing. */
 @FanoutTest
 @Timeout(180)
+@Tag("long")
 class SilenceTest {
 
     /** For a machine that is busy with everything else, on top of what is promised. */

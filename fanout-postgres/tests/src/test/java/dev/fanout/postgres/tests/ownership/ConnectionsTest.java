@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
  * full form.
  */
 @FanoutTest
+@Tag("long")
 class ConnectionsTest {
 
     private static final int TENANTS = Integer.getInteger("fanout.tenants", 100);

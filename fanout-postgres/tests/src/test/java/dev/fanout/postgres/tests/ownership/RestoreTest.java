@@ -33,6 +33,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -121,6 +122,7 @@ class RestoreTest {
     }
 
     @Test
+    @Tag("long")
     void new_facts_of_a_restored_primary_win_in_a_store_that_is_ahead_and_foreign_children_are_marked()
             throws Exception {
         index.awaitVersion("x", append(5));

@@ -49,7 +49,7 @@ class StoppedOwnerTest {
         second = OwnerProcess.engine(pool, "second");
         Engines.append(second, "x");
         first = ChildJvm.running(OwnerProcess.class)
-                .options("-Xmx64m", "-XX:TieredStopAtLevel=1")
+                .options("-Xmx64m", "-XX:+UseSerialGC")
                 .arguments(database.jdbcUrl(), database.user(), "first")
                 .start();
         first.awaitLine("started", LIMIT);

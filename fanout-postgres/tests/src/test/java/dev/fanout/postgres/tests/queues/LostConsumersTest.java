@@ -19,10 +19,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scars 17 and 25 for consumers: one is killed with items in its hands, or stopped beyond its lease and goes on. */
 @FanoutTest
+@Tag("long")
 class LostConsumersTest {
 
     private static final String TENANT = "default";
@@ -52,7 +54,7 @@ class LostConsumersTest {
         List.of("a", "b", "c").forEach(asset -> Engines.append(fanout, asset));
         await().atMost(LIMIT).until(() -> queue.depths(TENANT, 10).stream().allMatch(depth -> depth.items() == 3));
         consumer = ChildJvm.running(ConsumerProcess.class)
-                .options("-Xmx64m", "-XX:TieredStopAtLevel=1")
+                .options("-Xmx64m", "-XX:+UseSerialGC")
                 .arguments(database.jdbcUrl(), database.user())
                 .start();
         consumer.awaitLine("claimed 5", LIMIT);

@@ -15,10 +15,12 @@ import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The process that fills lines is killed in the transaction in which it does, and another takes over. */
 @FanoutTest
+@Tag("long")
 class QueueKilledTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -77,7 +79,7 @@ class QueueKilledTest {
 
     private ChildJvm process() {
         return ChildJvm.running(QueueProcess.class)
-                .options("-Xmx64m", "-XX:TieredStopAtLevel=1")
+                .options("-Xmx64m", "-XX:+UseSerialGC")
                 .arguments(database.jdbcUrl(), database.user())
                 .start();
     }

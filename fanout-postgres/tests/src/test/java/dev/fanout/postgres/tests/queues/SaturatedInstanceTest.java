@@ -27,6 +27,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
  * process, of which one has such an instance: whatever else the machine does meets both.
  */
 @FanoutTest
+@Tag("long")
 class SaturatedInstanceTest {
 
     private static final String CALM = "calm";

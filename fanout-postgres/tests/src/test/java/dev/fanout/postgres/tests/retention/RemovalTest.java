@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Old records go while everything else runs. */
@@ -61,6 +62,7 @@ class RemovalTest {
 
     /** Scar 45: deadlocks between clean-up and work under load. A queue's ledger goes with the log, while its lines are filled and worked off. */
     @Test
+    @Tag("long")
     void removal_under_full_load_causes_no_deadlock_and_nobody_waits_for_a_lock_of_its() throws Exception {
         Diary diary = new Diary();
         LongAdder worked = new LongAdder();

@@ -23,10 +23,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** 500 tenants with five children, each told of every tenant, in a pool of 10. */
 @FanoutTest
+@Tag("long")
 class ManyTenantsTest {
 
     private static final int TENANTS = 500;

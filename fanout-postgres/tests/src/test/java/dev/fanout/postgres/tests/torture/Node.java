@@ -28,7 +28,7 @@ final class Node implements AutoCloseable {
     static Node start(String name, TestDatabase database, Path directory, long seed) {
         TcpProxy network = TcpProxy.inFrontOf(database.jdbcUrl());
         ChildJvm process = ChildJvm.running(NodeProcess.class)
-                .options("-Xmx96m", "-XX:TieredStopAtLevel=1")
+                .options("-Xmx96m", "-XX:+UseSerialGC")
                 .property("org.slf4j.simpleLogger.defaultLogLevel", "warn")
                 .arguments(directory.toString(), name, network.jdbcUrl(), database.user(), Long.toString(seed))
                 .start();

@@ -32,10 +32,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scars 51 and 52: what somebody's open snapshot costs, which keeps every dead row. */
 @FanoutTest
+@Tag("long")
 class HeldSnapshotTest {
 
     private static final int ENTITIES = 1_000;

@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -122,6 +123,7 @@ class LargeEventsTest {
     }
 
     @Test
+    @Tag("long")
     void events_at_the_limit_are_published_and_delivered_in_a_small_heap() throws Exception {
         int events = 40;
         String numbers = "[" + String.join(",", Collections.nCopies(523, "1e999")) + "]";

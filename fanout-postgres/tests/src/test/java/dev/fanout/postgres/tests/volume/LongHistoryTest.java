@@ -19,6 +19,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * profile {@code volume} the history is 10,000,000 events long, and the time is held against the promise.
  */
 @FanoutTest
+@Tag("long")
 class LongHistoryTest {
 
     private static final int EVENTS = Integer.getInteger("fanout.history", 40_000);

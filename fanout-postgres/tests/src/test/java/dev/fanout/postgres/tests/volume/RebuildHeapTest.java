@@ -9,10 +9,12 @@ import dev.fanout.testkit.ChildJvm;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A history many times the heap is replayed. The profile {@code volume} says 1,000,000 events and 128 MB. */
 @FanoutTest
+@Tag("long")
 class RebuildHeapTest {
 
     static final int PARTITIONS = 2;

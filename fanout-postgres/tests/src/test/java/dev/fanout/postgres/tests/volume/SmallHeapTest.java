@@ -9,10 +9,12 @@ import dev.fanout.testkit.ChildJvm;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scar 44: a backlog was loaded whole into memory. The profile {@code volume} says 1,000,000 rows and 128 MB. */
 @FanoutTest
+@Tag("long")
 class SmallHeapTest {
 
     private static final long ROWS = Long.getLong("fanout.backlog", 100_000);

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * what that costs the noisy one. Time is virtual: it passes in the projection, for each call and for each event of it, and in the
  * database ({@link DistantStore}).
  */
+@Tag("long")
 class TenantLatencyTest {
 
     private static final int SLAB = 2_048;

@@ -7,12 +7,14 @@ import java.util.Optional;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A simulation that finds nothing proves nothing unless it finds what is there. */
+@Tag("long")
 class BrokenEnginesTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokenEnginesTest.class);

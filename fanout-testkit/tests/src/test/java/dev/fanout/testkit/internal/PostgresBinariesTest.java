@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ class PostgresBinariesTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
     @Test
+    @Tag("long")
     void jvms_that_unpack_at_the_same_time_share_one_result(@TempDir Path home) throws Exception {
         List<ChildJvm> jvms =
                 Stream.generate(() -> unpackingInto(home)).limit(2).toList();
