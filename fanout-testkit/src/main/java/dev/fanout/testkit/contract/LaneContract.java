@@ -115,9 +115,10 @@ abstract class LaneContract<T> extends Scene<T> {
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> store.wakes().hold(BULK));
         appended(Given.to("a").event(route(assets(0)), onBulk()));
+        // first, since wakes that arrive together may be told as one
+        assertThat(ear.until("appended " + Look.LANE)).isEmpty();
         appended(Given.to("b").event(onBulk()));
         appended(Given.to("c").event(route(assets(0))));
-        assertThat(ear.until("appended " + Look.LANE)).isEmpty();
         assertThat(ear.until("appended " + Look.LANE)).isEmpty();
     }
 
