@@ -83,6 +83,7 @@ public final class PostgresRetention implements Retention {
                 .add(from)
                 .add(slice)
                 .add(stream)
+                .add(stream)
                 .add(limit * LINES)
                 // demand-lease
                 .add(lease.resource())

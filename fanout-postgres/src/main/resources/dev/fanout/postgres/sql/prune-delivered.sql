@@ -1,7 +1,8 @@
 -- Forgets what was put into lines of records that the log no longer holds and that every queue has passed: they can't come again, so nothing
--- is to be known of them. A queue that has yet to pass them, since it was attached anew, may still find them in a node's memory.
--- Parameters: 1 stream · 2 partition · 3 the first position that may be kept · 4 partition · 5 stream · 6 how many rows at the most
--- Reads: attachment (small); cursor, one backward probe of the primary key for each queue
+-- is to be known of them. A queue that has yet to pass them, since it was attached anew, may still find them in a node's memory;
+-- and what it has parked comes when it is requeued.
+-- Parameters: 1 stream · 2 partition · 3 the first position that may be kept · 4 partition · 5 stream · 6 stream · 7 how many rows at the most
+-- Reads: attachment (small); cursor, one backward probe of the primary key for each queue; parked_event, one probe for each row and queue
 -- Writes: queue_delivered · Locks: those rows, which nobody else locks · Index: queue_delivered_place
 delete from ${schema}.queue_delivered
  where ctid = any (array(
@@ -13,5 +14,10 @@ delete from ${schema}.queue_delivered
                                                            where k.attachment = a.no and k.partition = ?
                                                            order by k.step desc limit 1) c
                                       where a.stream = ? and a.kind = 'QUEUE' and a.detached_at is null))
+          and not exists (select from ${schema}.parked_event p
+                           where p.attachment = any (array(select a.no from ${schema}.attachment a
+                                                            where a.stream = ? and a.kind = 'QUEUE' and a.detached_at is null))
+                             and p.entity_no = d.entity_no and p.version = d.version
+                          offset 0)
         order by d.position
         limit ?))

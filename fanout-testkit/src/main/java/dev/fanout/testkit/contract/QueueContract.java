@@ -16,6 +16,8 @@ import dev.fanout.spi.Claims;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Holding;
 import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Aside;
+import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Parking;
@@ -288,23 +290,41 @@ abstract class QueueContract<T> extends Scene<T> {
     /** A node may still have in memory what the log no longer holds. */
     @Test
     void pruning_forgets_nothing_that_a_queue_which_begins_anew_has_yet_to_pass() {
+        Enqueued all = deliveredAndAttachedAnew(0, 1, 2, 3);
+        removeAllButTheLast();
+        store.cursors().advance(step(4, all));
+        assertThat(queues.depths(List.of(stored("a").no()), 10).values()).containsExactly(4);
+    }
+
+    /** What is parked outlives its record, and comes when it is requeued. */
+    @Test
+    void nor_what_it_has_passed_and_parked() {
+        Enqueued all = deliveredAndAttachedAnew(0, 1, 2);
+        List<Aside> aside = read(assets(0)).stream().map(Aside::of).toList();
+        Blocked first = new Blocked(aside.get(0).entityNo(), 1, "the filter fails", 1, 0);
+        store.cursors().advance(step(4, new Parking(List.of(first), aside, List.of())));
+        removeAllButTheLast();
+        store.cursors().advance(step(0, all));
+        assertThat(queues.depths(List.of(stored("a").no()), 10).values()).containsExactly(3);
+    }
+
+    private Enqueued deliveredAndAttachedAnew(int... positions) {
         register(InstanceSpec.of("a"));
-        long a = stored("a").no();
-        Enqueued all = items(a, 0, 1, 2, 3);
+        Enqueued all = items(stored("a").no(), positions);
         store.cursors().advance(step(4, all));
         store.attachments().detach(LINES);
         store.attachments().attach(new Declaration.Child(LINES, "assets", "QUEUE", true, "00000000000000c2"));
         queue = store.leases().survey().layout().attachment(LINES).orElseThrow();
-
-        Lease janitor = take("retention");
-        for (int from = 0; from <= 3; from += 3) {
-            store.retention()
-                    .remove(janitor, assets(0), from, store.retention().now().plus(Duration.ofHours(1)), 10);
-        }
-        assertThat(read(assets(0))).extracting(LogRecord::position).containsExactly(3L);
         lease = take("child/lines/0");
-        store.cursors().advance(step(4, all));
-        assertThat(queues.depths(List.of(a), 10)).isEqualTo(Map.of(a, 4));
+        return all;
+    }
+
+    private void removeAllButTheLast() {
+        Lease janitor = take("retention");
+        Instant later = store.retention().now().plus(Duration.ofHours(1));
+        store.retention().remove(janitor, assets(0), 0, later, 10);
+        store.retention().remove(janitor, assets(0), 3, later, 10);
+        assertThat(read(assets(0))).extracting(LogRecord::position).containsExactly(3L);
     }
 
     @Test
@@ -347,18 +367,21 @@ abstract class QueueContract<T> extends Scene<T> {
     }
 
     private Advance step(long records, Enqueued enqueued) {
+        return step(records, Parking.NONE).enqueueing(enqueued);
+    }
+
+    private Advance step(long records, Parking parking) {
         Cursor from = store.cursors().cursor(queue, 0);
         return new Advance(
-                        lease,
-                        queue,
-                        0,
-                        from,
-                        from.next(from.position() + records, new Counts(records, 0, 0, 0, 0, 0, 0)),
-                        Map.of(),
-                        Map.of(),
-                        Parking.NONE,
-                        List.of(),
-                        Optional.empty())
-                .enqueueing(enqueued);
+                lease,
+                queue,
+                0,
+                from,
+                from.next(from.position() + records, new Counts(records, 0, 0, 0, 0, 0, 0)),
+                Map.of(),
+                Map.of(),
+                parking,
+                List.of(),
+                Optional.empty());
     }
 }

@@ -2,10 +2,12 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.StreamPartition;
 import java.time.Instant;
+import java.util.List;
 
 /** Old records go. */
 final class MemoryRetention implements Retention {
@@ -28,19 +30,32 @@ final class MemoryRetention implements Retention {
         return link.writeBehind(() -> {
             database.leases.fence(lease);
             long removed = database.log.removeOld(partition, before, limit);
-            database.queues.prune(partition, Math.min(from, behindAllQueues(partition)));
+            List<Attachment> queues = queuesOf(partition.stream());
+            database.queues.prune(
+                    partition,
+                    Math.min(from, behindAll(queues, partition.partition())),
+                    (entity, version) -> isParked(queues, entity, version));
             return new Batch(removed, removed == 0 ? from : database.log.first(partition));
         });
     }
 
-    /** What is before every queue's cursor. */
-    private long behindAllQueues(StreamPartition partition) {
+    private List<Attachment> queuesOf(int stream) {
         return database.layout.children().stream()
                 .filter(child -> child.kind().equals("QUEUE") && child.state() != Attachments.State.DETACHED)
                 .map(Attachments.Stored::attachment)
-                .filter(queue -> queue.stream() == partition.stream())
-                .mapToLong(queue ->
-                        database.cursors.cursor(queue, partition.partition()).position())
+                .filter(queue -> queue.stream() == stream)
+                .toList();
+    }
+
+    private boolean isParked(List<Attachment> queues, long entity, long version) {
+        return queues.stream()
+                .anyMatch(queue -> database.parked.event(queue, entity, version).isPresent());
+    }
+
+    /** What is before every queue's cursor. */
+    private long behindAll(List<Attachment> queues, int partition) {
+        return queues.stream()
+                .mapToLong(queue -> database.cursors.cursor(queue, partition).position())
                 .min()
                 .orElse(Long.MAX_VALUE);
     }

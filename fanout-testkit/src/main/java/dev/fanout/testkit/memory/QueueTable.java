@@ -22,6 +22,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
@@ -257,11 +258,13 @@ final class QueueTable {
         return journal.removeIf(instances, lines::contains, limit);
     }
 
-    /** Forgets what was delivered of records that are gone. */
-    void prune(StreamPartition partition, long first) {
+    /** Forgets what was delivered of records that are gone, but for events that are parked: by entity and version. */
+    void prune(StreamPartition partition, long first, BiPredicate<Long, Long> parked) {
         List<Delivered> gone = new ArrayList<>();
         delivered.forEach((event, place) -> {
-            if (place.position() < first && place.partition().equals(partition)) {
+            if (place.position() < first
+                    && place.partition().equals(partition)
+                    && !parked.test(event.entityNo(), event.version())) {
                 gone.add(event);
             }
         });

@@ -74,10 +74,16 @@ class DrawnRegressionsTest {
     @Test
     void a_rebuild_leaves_out_nothing_that_waits_for_another_stream() {
         Simulation.seeded(3666).run();
+        Simulation.seeded(958).run();
     }
 
     @Test
     void a_rebuild_does_not_overtake_what_it_left_to_the_cursor_when_retention_removes_that() {
         Simulation.seeded(29169).run();
+    }
+
+    @Test
+    void what_a_queue_has_parked_after_it_began_anew_comes_to_no_instance_twice() {
+        Simulation.seeded(6539).run();
     }
 }

@@ -152,6 +152,20 @@ enum BrokenEngine {
             "boolean goesOn = read.more() && !isLeftToCursor(last, read);",
             "boolean goesOn = read.more();"),
 
+    FENCED_BY_THE_TOKEN_ALONE(
+            6539,
+            "the fence compares tokens and not nodes",
+            "dev.fanout.testkit.memory.LeaseTable",
+            " && held.node().equals(OptionalLong.of(lease.node()));",
+            " && held.node().isPresent();"),
+
+    FORGOTTEN_WHILE_PARKED(
+            6539,
+            "that an instance has got an event is forgotten while its queue has parked it",
+            "dev.fanout.testkit.memory.MemoryRetention",
+            "isParked(queues, entity, version));",
+            "false);"),
+
     WAITING_FOR_OTHERS_LEFT_OUT(
             958,
             "a rebuild leaves out what waits in the outbox for another stream",
@@ -258,6 +272,8 @@ enum BrokenEngine {
     boolean isRegression() {
         return switch (this) {
             case LEFT_TO_THE_CURSOR_AND_OVERTAKEN,
+                    FENCED_BY_THE_TOKEN_ALONE,
+                    FORGOTTEN_WHILE_PARKED,
                     WAITING_FOR_OTHERS_LEFT_OUT,
                     SET_ASIDE_AS_NEW,
                     REBUILT_EARLY,
