@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param state where it is
  * @param examined how many events of the history were looked at; may exceed {@code total} by some that were appended since
  * @param total how many there were when it began; those appended since come by the child's stream
- * @param applied how many took effect in the derived store
+ * @param applied how many took effect in the derived store; may lack those of a page that a fault interrupted
  * @param parked how many entities are set aside at the moment; {@link Children#parked(String)} lists them
  * @param cause what was said of the one that is parked longest; or why the store can't be emptied, which is tried again; or what a
  *     drill has found to differ
