@@ -197,6 +197,9 @@ final class SimulatedChild
         void fail() {
             if (to != null && entry != null) {
                 to.failed(entry);
+            } else if (to != null) {
+                // a crash has undone its publication; that the call failed is a cause all the same
+                to.disturbed();
             }
         }
 

@@ -86,4 +86,10 @@ class DrawnRegressionsTest {
     void what_a_queue_has_parked_after_it_began_anew_comes_to_no_instance_twice() {
         Simulation.seeded(6539).run();
     }
+
+    /** The simulation was wrong, not the engine. */
+    @Test
+    void a_slab_that_fails_may_come_again_although_a_crash_has_undone_its_records() {
+        Simulation.seeded(22694).run();
+    }
 }
