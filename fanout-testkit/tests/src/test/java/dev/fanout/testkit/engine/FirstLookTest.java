@@ -6,16 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Outbox;
+import dev.fanout.spi.Store;
 import dev.fanout.testkit.memory.MemoryDatabase;
-import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.ForwardingStore;
 import dev.fanout.testkit.spi.VirtualPlatform;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -29,7 +24,7 @@ class FirstLookTest {
     @Test
     void a_relay_that_can_not_look_through_the_whole_outbox_publishes_what_is_new() {
         Shelf shelf = new Shelf();
-        Fanout<MemoryTransaction> fanout = Fanout.builder(new Store(database.connect(time), time)).stream(
+        Fanout<MemoryTransaction> fanout = Fanout.builder(tooSlowForAFullLook()).stream(
                         "assets", s -> s.entities("asset"))
                 .child("shelf", c -> c.of("assets").selfGated(shelf))
                 .build();
@@ -42,42 +37,13 @@ class FirstLookTest {
         assertThat(time.passUntil(() -> !shelf.contents().isEmpty(), most)).isLessThan(most);
     }
 
-    private static final class Store extends ForwardingStore<MemoryTransaction> {
-
-        private final MemoryStore store;
-        private final VirtualPlatform time;
-
-        Store(MemoryStore store, VirtualPlatform time) {
-            super(store);
-            this.store = store;
-            this.time = time;
-        }
-
-        @Override
-        public Appends<MemoryTransaction> appends() {
-            return store.appends();
-        }
-
-        @Override
-        public Cursors<MemoryTransaction> cursors() {
-            return store.cursors();
-        }
-
-        @Override
-        public Outbox outbox() {
-            Outbox known = store.outbox();
-            return (Outbox) Proxy.newProxyInstance(
-                    Outbox.class.getClassLoader(), new Class<?>[] {Outbox.class}, (proxy, method, arguments) -> {
-                        if (method.getName().equals("publish") && ((Outbox.Request) arguments[0]).full()) {
-                            time.pass(Duration.ofSeconds(10));
-                            throw new StoreUnavailableException("no answer in time", null);
-                        }
-                        try {
-                            return method.invoke(known, arguments);
-                        } catch (InvocationTargetException refused) {
-                            throw refused.getCause();
-                        }
-                    });
-        }
+    private Store<MemoryTransaction> tooSlowForAFullLook() {
+        return Intercepted.store(database.connect(time), Outbox.class, call -> {
+            if (call.is("publish") && ((Outbox.Request) call.arguments()[0]).full()) {
+                time.pass(Duration.ofSeconds(10));
+                throw new StoreUnavailableException("no answer in time", null);
+            }
+            return call.proceed();
+        });
     }
 }

@@ -9,24 +9,18 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Status;
 import dev.fanout.Status.State;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Lease;
 import dev.fanout.spi.Outbox;
 import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
-import dev.fanout.testkit.spi.ForwardingStore;
 import dev.fanout.testkit.spi.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a running node says by itself of how far everything is, over hours of virtual time. */
@@ -45,57 +39,18 @@ class LagTest {
     private Fanout<MemoryTransaction> fanout;
 
     /** A store whose relay fails with whatever it does, for as long as it is told. */
-    private final class BreakableRelay extends ForwardingStore<MemoryTransaction> {
-        private final Store<MemoryTransaction> store;
-
-        BreakableRelay(Store<MemoryTransaction> store) {
-            super(store);
-            this.store = store;
-        }
-
-        @Override
-        public Appends<MemoryTransaction> appends() {
-            return store.appends();
-        }
-
-        @Override
-        public Cursors<MemoryTransaction> cursors() {
-            return store.cursors();
-        }
-
-        @Override
-        public Outbox outbox() {
-            Outbox outbox = store.outbox();
-            return new Outbox() {
-                @Override
-                public Publication publish(Request request) {
-                    if (relayBroken) {
-                        throw new IllegalStateException("the relay is broken");
-                    }
-                    return outbox.publish(request);
-                }
-
-                @Override
-                public void keep(Lease lease, int lane, Frontier frontier, Map<StreamPartition, Long> tails) {
-                    outbox.keep(lease, lane, frontier, tails);
-                }
-
-                @Override
-                public Frontier frontier(int lane) {
-                    return outbox.frontier(lane);
-                }
-
-                @Override
-                public long waiting(int lane) {
-                    return outbox.waiting(lane);
-                }
-            };
-        }
+    private Store<MemoryTransaction> withBreakableRelay() {
+        return Intercepted.store(database.connect(time), Outbox.class, call -> {
+            if (call.is("publish") && relayBroken) {
+                throw new IllegalStateException("the relay is broken");
+            }
+            return call.proceed();
+        });
     }
 
     @BeforeEach
     void start() {
-        fanout = Fanout.builder(new BreakableRelay(database.connect(time))).stream(
+        fanout = Fanout.builder(withBreakableRelay()).stream(
                         "assets", s -> s.entities("asset").partitions(2))
                 .child("search", c -> c.of("assets").fromBeginning().projection(search))
                 .child("graph", c -> c.of("assets").fromBeginning().projection(graph))
@@ -114,6 +69,7 @@ class LagTest {
     }
 
     @Test
+    @Tag("long")
     void an_engine_with_nothing_to_do_is_healthy() {
         time.pass(Duration.ofDays(1));
 

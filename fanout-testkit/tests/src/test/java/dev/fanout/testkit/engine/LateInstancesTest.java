@@ -10,19 +10,10 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Queue;
 import dev.fanout.Queue.Instance;
 import dev.fanout.Queue.State;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Queues;
-import dev.fanout.testkit.memory.MemoryStore;
+import dev.fanout.spi.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.ForwardingStore;
-import java.util.Collection;
 import java.util.List;
-import java.util.Map;
-import java.util.OptionalInt;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,10 +28,9 @@ class LateInstancesTest extends ThreadedScene {
 
     @Test
     void one_that_is_registered_while_its_queue_learns_of_another_gets_what_was_there_before() throws Exception {
-        Fanout<MemoryTransaction> fanout =
-                keep(Fanout.builder(new Interrupted(database.connect())).stream("assets", s -> s.entities("asset"))
-                        .child(QUEUE, c -> c.of("assets").queue())
-                        .build());
+        Fanout<MemoryTransaction> fanout = keep(Fanout.builder(interrupted()).stream("assets", s -> s.entities("asset"))
+                .child(QUEUE, c -> c.of("assets").queue())
+                .build());
         fanout.start();
         append(fanout, Append.to("asset", "a").event("asset.made", 1));
         awaitDrained(fanout);
@@ -56,83 +46,12 @@ class LateInstancesTest extends ThreadedScene {
     }
 
     /** Something happens once between the look at a queue's instances and that at those that are behind. */
-    private final class Interrupted extends ForwardingStore<MemoryTransaction> {
-
-        private final MemoryStore store;
-
-        Interrupted(MemoryStore store) {
-            super(store);
-            this.store = store;
-        }
-
-        @Override
-        public Appends<MemoryTransaction> appends() {
-            return store.appends();
-        }
-
-        @Override
-        public Cursors<MemoryTransaction> cursors() {
-            return store.cursors();
-        }
-
-        @Override
-        public Queues queues() {
-            return new InterruptedQueues(store.queues());
-        }
-    }
-
-    private final class InterruptedQueues implements Queues {
-
-        private final Queues queues;
-
-        InterruptedQueues(Queues queues) {
-            this.queues = queues;
-        }
-
-        @Override
-        public List<Behind> behind(Attachment attachment, int partition) {
-            between.getAndSet(() -> {}).run();
-            return queues.behind(attachment, partition);
-        }
-
-        @Override
-        public OptionalInt register(String queue, List<Registration> instances) {
-            return queues.register(queue, instances);
-        }
-
-        @Override
-        public boolean remove(String queue, String tenant, String id) {
-            return queues.remove(queue, tenant, id);
-        }
-
-        @Override
-        public List<Instance> list(String queue, String tenant, int limit) {
-            return queues.list(queue, tenant, limit);
-        }
-
-        @Override
-        public Map<String, Set<String>> functions() {
-            return queues.functions();
-        }
-
-        @Override
-        public List<Subscription> changes(String queue, long since, int limit) {
-            return queues.changes(queue, since, limit);
-        }
-
-        @Override
-        public Blocks blocks() {
-            return queues.blocks();
-        }
-
-        @Override
-        public long horizon(Attachment attachment, int partition) {
-            return queues.horizon(attachment, partition);
-        }
-
-        @Override
-        public Map<Long, Integer> depths(Collection<Long> instances, int atMost) {
-            return queues.depths(instances, atMost);
-        }
+    private Store<MemoryTransaction> interrupted() {
+        return Intercepted.store(database.connect(), Queues.class, call -> {
+            if (call.is("behind")) {
+                between.getAndSet(() -> {}).run();
+            }
+            return call.proceed();
+        });
     }
 }

@@ -8,8 +8,6 @@ import dev.fanout.Fanout;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.Settings;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Cursors;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Store;
@@ -17,9 +15,7 @@ import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
-import dev.fanout.testkit.spi.ForwardingStore;
 import dev.fanout.testkit.spi.VirtualPlatform;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -51,7 +47,7 @@ class ResumedRebuildTest {
     }
 
     private Fanout<MemoryTransaction> withEventsThatAreNotDue() {
-        Fanout<MemoryTransaction> fanout = Fanout.builder(new Interrupting(database.connect(time))).stream(
+        Fanout<MemoryTransaction> fanout = Fanout.builder(interrupting(database.connect(time))).stream(
                         "assets", s -> s.entities("asset").partitions(1))
                 .child("later", c -> c.of("assets").delay(Duration.ofHours(1)).projection(later))
                 .settings(Settings.defaults().slabRecords(4))
@@ -68,42 +64,16 @@ class ResumedRebuildTest {
     }
 
     /** Behind the first page the older records vanish from the log, and the rebuild has to look where it stands. */
-    private final class Interrupting extends ForwardingStore<MemoryTransaction> {
-        private final Store<MemoryTransaction> store;
-
-        Interrupting(Store<MemoryTransaction> store) {
-            super(store);
-            this.store = store;
-        }
-
-        @Override
-        public Appends<MemoryTransaction> appends() {
-            return store.appends();
-        }
-
-        @Override
-        public Cursors<MemoryTransaction> cursors() {
-            return store.cursors();
-        }
-
-        @Override
-        public History history() {
-            return (History) Proxy.newProxyInstance(
-                    History.class.getClassLoader(), new Class<?>[] {History.class}, (proxy, method, arguments) -> {
-                        Object answer = method.invoke(store.history(), arguments);
-                        if (method.getName().equals("move") && !interrupted) {
-                            interrupted = true;
-                            int stream = store.leases()
-                                    .survey()
-                                    .layout()
-                                    .streams()
-                                    .get(0)
-                                    .no();
-                            database.removeRecords(new StreamPartition(stream, 0), 0, REMOVED);
-                            throw new ForgottenException("the place is to be read again");
-                        }
-                        return answer;
-                    });
-        }
+    private Store<MemoryTransaction> interrupting(Store<MemoryTransaction> store) {
+        return Intercepted.store(store, History.class, call -> {
+            Object answer = call.proceed();
+            if (call.is("move") && !interrupted) {
+                interrupted = true;
+                int stream = store.leases().survey().layout().streams().get(0).no();
+                database.removeRecords(new StreamPartition(stream, 0), 0, REMOVED);
+                throw new ForgottenException("the place is to be read again");
+            }
+            return answer;
+        });
     }
 }

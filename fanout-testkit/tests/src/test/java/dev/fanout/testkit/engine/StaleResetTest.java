@@ -11,15 +11,11 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Cursors;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Leases;
-import dev.fanout.testkit.memory.MemoryStore;
+import dev.fanout.spi.Store;
+import dev.fanout.testkit.engine.Intercepted.Call;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.ForwardingStore;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -39,8 +35,8 @@ class StaleResetTest extends ShelfScene {
 
     @Test
     void what_a_node_that_was_taken_for_dead_empties_is_filled_again() throws Exception {
-        Fanout<MemoryTransaction> fanout = started(new Node(database.connect()));
-        started(new Node(database.connect()));
+        Fanout<MemoryTransaction> fanout = started(new Node());
+        started(new Node());
         changeMany(fanout, 10, 3);
         awaitDrained(fanout);
 
@@ -105,7 +101,7 @@ class StaleResetTest extends ShelfScene {
     @Test
     void a_step_whose_answer_is_lost_empties_nothing_again() throws Exception {
         slept.set(true);
-        Node node = new Node(database.connect());
+        Node node = new Node();
         Fanout<MemoryTransaction> fanout = started(node);
         changeMany(fanout, 10, 3);
         awaitDrained(fanout);
@@ -128,7 +124,7 @@ class StaleResetTest extends ShelfScene {
 
     /** Returns the node that is still to empty the store, which another one has filled. */
     private Node asleep() throws Exception {
-        List<Node> nodes = List.of(new Node(database.connect()), new Node(database.connect()));
+        List<Node> nodes = List.of(new Node(), new Node());
         nodes.forEach(this::started);
         changeMany(nodes.get(0).fanout, 10, 3);
         awaitDrained(nodes.get(0).fanout);
@@ -145,21 +141,20 @@ class StaleResetTest extends ShelfScene {
     }
 
     private Fanout<MemoryTransaction> started(Node node) {
-        Fanout<MemoryTransaction> fanout = keep(
-                Fanout.builder(node).stream("assets", s -> s.entities("asset").partitions(4))
-                        .child("shelf", c -> c.of("assets").selfGated(node.new OnShelf()))
-                        .settings(BRISK)
-                        .listener(node)
-                        .build());
+        Fanout<MemoryTransaction> fanout = keep(Fanout.builder(node.store()).stream(
+                        "assets", s -> s.entities("asset").partitions(4))
+                .child("shelf", c -> c.of("assets").selfGated(node.new OnShelf()))
+                .settings(BRISK)
+                .listener(node)
+                .build());
         node.fanout = fanout;
         fanout.start();
         return fanout;
     }
 
     /** A process that stands still, if it is the first one to empty the store, before it does. */
-    private final class Node extends ForwardingStore<MemoryTransaction> implements FanoutListener {
+    private final class Node implements FanoutListener {
 
-        private final MemoryStore store;
         private final AtomicInteger refused = new AtomicInteger();
         private volatile boolean sleeps;
         private volatile boolean cutOff;
@@ -168,29 +163,11 @@ class StaleResetTest extends ShelfScene {
         private volatile Fanout<MemoryTransaction> fanout;
         private final Set<String> over = ConcurrentHashMap.newKeySet();
 
-        Node(MemoryStore store) {
-            super(store);
-            this.store = store;
-        }
-
-        @Override
-        public Appends<MemoryTransaction> appends() {
-            return store.appends();
-        }
-
-        @Override
-        public Cursors<MemoryTransaction> cursors() {
-            return store.cursors();
-        }
-
-        @Override
-        public Leases leases() {
-            return watched(Leases.class, store.leases());
-        }
-
-        @Override
-        public History history() {
-            return watched(History.class, store.history());
+        Store<MemoryTransaction> store() {
+            return Intercepted.store(
+                    Intercepted.store(database.connect(), Leases.class, this::whenAwake),
+                    History.class,
+                    this::unlessCutOff);
         }
 
         @Override
@@ -203,29 +180,27 @@ class StaleResetTest extends ShelfScene {
             over.add(resource);
         }
 
-        private <P> P watched(Class<P> part, P known) {
-            return part.cast(Proxy.newProxyInstance(
-                    part.getClassLoader(), new Class<?>[] {part}, (proxy, method, arguments) -> {
-                        if (sleeps) {
-                            hold(awake);
-                        }
-                        boolean away =
-                                cutOff || (beginsNothing && method.getName().equals("begin"));
-                        if (away && known instanceof History) {
-                            refused.incrementAndGet();
-                            throw new StoreUnavailableException("cut off", null);
-                        }
-                        try {
-                            Object answer = method.invoke(known, arguments);
-                            if (losesAnswer && method.getName().equals("proceed")) {
-                                losesAnswer = false;
-                                throw new StoreUnavailableException("cut off too late", null);
-                            }
-                            return answer;
-                        } catch (InvocationTargetException refused) {
-                            throw refused.getCause();
-                        }
-                    }));
+        private Object whenAwake(Call call) throws Throwable {
+            if (sleeps) {
+                hold(awake);
+            }
+            return call.proceed();
+        }
+
+        private Object unlessCutOff(Call call) throws Throwable {
+            if (sleeps) {
+                hold(awake);
+            }
+            if (cutOff || (beginsNothing && call.is("begin"))) {
+                refused.incrementAndGet();
+                throw new StoreUnavailableException("cut off", null);
+            }
+            Object answer = call.proceed();
+            if (losesAnswer && call.is("proceed")) {
+                losesAnswer = false;
+                throw new StoreUnavailableException("cut off too late", null);
+            }
+            return answer;
         }
 
         private final class OnShelf implements Projection {

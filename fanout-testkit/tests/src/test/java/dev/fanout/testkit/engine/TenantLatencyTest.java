@@ -15,6 +15,8 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Queue;
 import dev.fanout.Settings;
+import dev.fanout.spi.Cursors;
+import dev.fanout.spi.Store;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.spi.VirtualPlatform;
@@ -174,7 +176,7 @@ class TenantLatencyTest {
 
     private Fanout<MemoryTransaction> start(int tripMicros, UnaryOperator<ChildSpec<MemoryTransaction>> kind) {
         trip = micros(tripMicros);
-        Fanout<MemoryTransaction> fanout = Fanout.builder(new DistantStore(database.connect(time), time, trip)).stream(
+        Fanout<MemoryTransaction> fanout = Fanout.builder(distant(database.connect(time), time, trip)).stream(
                         "assets", stream -> stream.entities("asset"))
                 .child("search", child -> kind.apply(child.of("assets")))
                 .settings(Settings.defaults().slabRecords(SLAB))
@@ -237,5 +239,16 @@ class TenantLatencyTest {
             }
             tx.commit();
         }
+    }
+
+    /** It takes its time for what a cursor reads and writes in each step, as one does on the other side of a network. */
+    private static Store<MemoryTransaction> distant(
+            Store<MemoryTransaction> store, VirtualPlatform time, Duration trip) {
+        return Intercepted.store(store, Cursors.class, call -> {
+            if (call.is("gates") || call.is("earlier") || call.is("advance")) {
+                time.pass(trip);
+            }
+            return call.proceed();
+        });
     }
 }

@@ -13,15 +13,10 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Appends;
 import dev.fanout.spi.Claims;
-import dev.fanout.spi.Cursors;
+import dev.fanout.spi.Store;
 import dev.fanout.spi.UnreadableException;
-import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.ForwardingStore;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -45,7 +40,7 @@ class UnreadableItemTest extends ThreadedScene {
     @BeforeEach
     void start() throws Exception {
         Fanout<MemoryTransaction> fanout =
-                keep(Fanout.builder(new Store(database.connect())).stream("assets", s -> s.entities("asset"))
+                keep(Fanout.builder(failingToRead()).stream("assets", s -> s.entities("asset"))
                         .child("reviews", c -> c.of("assets").queue())
                         .settings(ShelfScene.BRISK.attempts(2))
                         .listener(new FanoutListener() {
@@ -91,44 +86,17 @@ class UnreadableItemTest extends ThreadedScene {
         assertThat(queue.dead("x", 10)).isEmpty();
     }
 
-    private final class Store extends ForwardingStore<MemoryTransaction> {
-
-        private final MemoryStore store;
-
-        Store(MemoryStore store) {
-            super(store);
-            this.store = store;
-        }
-
-        @Override
-        public Appends<MemoryTransaction> appends() {
-            return store.appends();
-        }
-
-        @Override
-        public Cursors<MemoryTransaction> cursors() {
-            return store.cursors();
-        }
-
-        @Override
-        public Claims claims() {
-            Claims known = store.claims();
-            return (Claims) Proxy.newProxyInstance(
-                    Claims.class.getClassLoader(), new Class<?>[] {Claims.class}, (proxy, method, arguments) -> {
-                        if (method.getName().equals("events")) {
-                            for (Object claim : (Collection<?>) arguments[0]) {
-                                RuntimeException why = unreadable.get(((Claims.Claim) claim).entityNo());
-                                if (why != null) {
-                                    throw why;
-                                }
-                            }
-                        }
-                        try {
-                            return method.invoke(known, arguments);
-                        } catch (InvocationTargetException refused) {
-                            throw refused.getCause();
-                        }
-                    });
-        }
+    private Store<MemoryTransaction> failingToRead() {
+        return Intercepted.store(database.connect(), Claims.class, call -> {
+            if (call.is("events")) {
+                for (Object claim : (Collection<?>) call.arguments()[0]) {
+                    RuntimeException why = unreadable.get(((Claims.Claim) claim).entityNo());
+                    if (why != null) {
+                        throw why;
+                    }
+                }
+            }
+            return call.proceed();
+        });
     }
 }
