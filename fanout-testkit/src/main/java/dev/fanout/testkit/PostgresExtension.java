@@ -164,7 +164,7 @@ public final class PostgresExtension implements BeforeAllCallback, AfterAllCallb
     private record ClassScope(String owner, TestDatabase database, ThreadWatch threads) {
 
         void end() {
-            database.closePools();
+            database.disconnect();
             List<Backend> backends = Databases.backendsAfter(database.server(), database.name(), GRACE);
             List<Thread> left = threads.leftAfter(GRACE);
             database.close();

@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A database of a test's own, with the few things that tests do to one.
  *
- * <p>The helpers open and close a connection for each call and commit. They wrap {@link SQLException} into {@link
- * IllegalStateException} with the statement; a test about an SQLState uses {@link #connect()}. Safe for use by many
- * threads.
+ * <p>The helpers commit each call, and leave nothing in its session for the next. Those that read keep their connection for up
+ * to a second, so that it is cheap to ask again and again; {@link #backends()} and {@link #terminateBackends()} don't count it.
+ * They wrap {@link SQLException} into {@link IllegalStateException} with the statement; a test about an SQLState uses {@link
+ * #connect()}. Safe for use by many threads.
  */
 public final class TestDatabase implements AutoCloseable {
 
@@ -27,6 +28,7 @@ public final class TestDatabase implements AutoCloseable {
     private final String name;
     private final @Nullable String template;
     private final DataSource dataSource;
+    private final KeptConnection reader;
     private final Queue<HikariDataSource> pools = new ConcurrentLinkedQueue<>();
 
     TestDatabase(PostgresServer server, String name, @Nullable String template) {
@@ -34,6 +36,7 @@ public final class TestDatabase implements AutoCloseable {
         this.name = name;
         this.template = template;
         this.dataSource = server.dataSource(name);
+        this.reader = new KeptConnection(dataSource);
     }
 
     /**
@@ -126,10 +129,14 @@ public final class TestDatabase implements AutoCloseable {
      * @return how many rows the first statement changed, 0 if it does not change rows
      */
     public int execute(String sql, @Nullable Object... parameters) {
-        return with(sql, parameters, statement -> {
+        try (Connection connection = connect();
+                PreparedStatement statement = connection.prepareStatement(sql)) {
+            bind(statement, parameters);
             statement.execute();
             return Math.max(statement.getUpdateCount(), 0);
-        });
+        } catch (SQLException e) {
+            throw failed(sql, e);
+        }
     }
 
     /**
@@ -174,15 +181,11 @@ public final class TestDatabase implements AutoCloseable {
      * @throws IllegalStateException if one is NULL
      */
     public List<String> column(String sql, @Nullable Object... parameters) {
-        return with(sql, parameters, statement -> {
-            List<String> values = new ArrayList<>();
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    values.add(notNull(rows.getString(1), sql));
-                }
-            }
-            return values;
-        });
+        try {
+            return reader.lend(connection -> read(connection, sql, parameters));
+        } catch (SQLException e) {
+            throw failed(sql, e);
+        }
     }
 
     /**
@@ -191,6 +194,7 @@ public final class TestDatabase implements AutoCloseable {
      * @return the server's side of each connection, oldest first
      */
     public List<Backend> backends() {
+        reader.release();
         return Databases.backends(server, name);
     }
 
@@ -200,6 +204,7 @@ public final class TestDatabase implements AutoCloseable {
      * @return how many there were
      */
     public int terminateBackends() {
+        reader.release();
         return server.terminateBackends(name);
     }
 
@@ -220,7 +225,7 @@ public final class TestDatabase implements AutoCloseable {
     /** Closes its pools, ends connections that are left and drops it. */
     @Override
     public void close() {
-        closePools();
+        disconnect();
         Databases.drop(server, name);
     }
 
@@ -229,24 +234,33 @@ public final class TestDatabase implements AutoCloseable {
         return jdbcUrl();
     }
 
-    void closePools() {
+    void disconnect() {
+        reader.release();
         pools.forEach(HikariDataSource::close);
     }
 
-    private interface Work<R> {
-        R with(PreparedStatement statement) throws SQLException;
+    private static List<String> read(Connection connection, String sql, @Nullable Object[] parameters)
+            throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            bind(statement, parameters);
+            List<String> values = new ArrayList<>();
+            try (ResultSet rows = statement.executeQuery()) {
+                while (rows.next()) {
+                    values.add(notNull(rows.getString(1), sql));
+                }
+            }
+            return values;
+        }
     }
 
-    private <R> R with(String sql, @Nullable Object[] parameters, Work<R> work) {
-        try (Connection connection = connect();
-                PreparedStatement statement = connection.prepareStatement(sql)) {
-            for (int i = 0; i < parameters.length; i++) {
-                statement.setObject(i + 1, parameters[i]);
-            }
-            return work.with(statement);
-        } catch (SQLException e) {
-            throw new IllegalStateException(e.getMessage() + "\nin: " + sql, e);
+    private static void bind(PreparedStatement statement, @Nullable Object[] parameters) throws SQLException {
+        for (int i = 0; i < parameters.length; i++) {
+            statement.setObject(i + 1, parameters[i]);
         }
+    }
+
+    private static IllegalStateException failed(String sql, SQLException e) {
+        return new IllegalStateException(e.getMessage() + "\nin: " + sql, e);
     }
 
     private static String notNull(@Nullable String value, String sql) {

@@ -3,6 +3,7 @@ package dev.fanout.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.fanout.testkit.internal.PostgresSource;
 import java.sql.Connection;
@@ -13,6 +14,8 @@ import org.junit.jupiter.api.Test;
 
 @FanoutTest
 class PostgresServerTest {
+
+    private static final String BACKEND = "SELECT pg_backend_pid()";
 
     private final PostgresServer server;
 
@@ -95,6 +98,26 @@ class PostgresServerTest {
         assertThatThrownBy(() -> database.text("SELECT 1 WHERE false")).hasMessageContaining("got 0");
         assertThatThrownBy(() -> database.number("SELECT 'x'")).hasMessageContaining("'x'");
         assertThatThrownBy(() -> database.text("SELECT NULL")).hasMessageContaining("NULL");
+    }
+
+    @Test
+    void questions_in_a_row_share_a_backend_and_nothing_of_its_session(TestDatabase database) {
+        await().until(() -> database.number(BACKEND) == database.number(BACKEND));
+
+        database.text("SELECT set_config('work_mem', '77MB', false) FROM pg_advisory_lock(1)");
+
+        assertThat(database.text("SHOW work_mem")).isNotEqualTo("77MB");
+        assertThat(database.column("SELECT objid FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()"))
+                .isEmpty();
+    }
+
+    @Test
+    void the_backend_of_the_questions_ends_by_itself_and_the_next_question_gets_another(TestDatabase database) {
+        long first = database.number(BACKEND);
+
+        await().until(() -> server.database(database.name()).backends().isEmpty());
+
+        assertThat(database.number(BACKEND)).isNotEqualTo(first);
     }
 
     @Test
