@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -55,8 +54,11 @@ class UserCodeTest {
     void a_transactional_child_that_hangs_keeps_no_other_from_going_on() throws Exception {
         TransactionalProjection<Connection> hangs = (event, tx) -> {
             while (release.getCount() > 0) {
-                Thread.interrupted();
-                LockSupport.park(release);
+                try {
+                    release.await();
+                } catch (InterruptedException ignored) {
+                    // as code does that hangs
+                }
             }
             return Outcome.applied();
         };
