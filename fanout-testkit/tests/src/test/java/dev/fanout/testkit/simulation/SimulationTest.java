@@ -13,9 +13,11 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
@@ -46,12 +48,10 @@ class SimulationTest {
         LongAdder records = new LongAdder();
         Map<Fault, Long> faults = new EnumMap<>(Fault.class);
         NavigableMap<Long, Throwable> failures = new ConcurrentSkipListMap<>();
-        LongStream.range(first, first + count)
-                .parallel()
-                .filter(seed -> failures.size() < ENOUGH_FAILURES)
-                .mapToObj(seed -> run(seed, failures))
-                .flatMap(Optional::stream)
-                .forEach(report -> {
+        AtomicLong next = new AtomicLong(first);
+        onEveryProcessor(() -> LongStream.generate(next::getAndIncrement)
+                .takeWhile(seed -> seed < first + count && failures.size() < ENOUGH_FAILURES)
+                .forEach(seed -> run(seed, failures).ifPresent(report -> {
                     steps.add(report.steps());
                     records.add(report.published());
                     synchronized (faults) {
@@ -60,18 +60,27 @@ class SimulationTest {
                     if (done.incrementAndGet() % STRETCH == 0) {
                         LOG.info("seeds done={} of={}", done, count);
                     }
-                });
+                })));
         LOG.info("seeds from {} on: {} tasks={} records={} faults={}", first, count, steps, records, faults);
         if (!failures.isEmpty()) {
             fail(
                     "these seeds failed: " + failures.keySet(),
                     failures.firstEntry().getValue());
         }
+        assertThat(done).hasValue(count);
         if (count >= SEEDS) {
             assertThat(faults.values())
                     .as("how often each fault happened: %s", faults)
                     .allMatch(times -> times > count / 10);
         }
+    }
+
+    /** Not on the test's thread: every simulated failure would write down JUnit's stack. */
+    private static void onEveryProcessor(Runnable work) {
+        CompletableFuture.allOf(IntStream.range(0, Runtime.getRuntime().availableProcessors())
+                        .mapToObj(n -> CompletableFuture.runAsync(work, task -> new Thread(task, "seeds-" + n).start()))
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
     }
 
     private static Optional<Report> run(long seed, Map<Long, Throwable> failures) {
