@@ -45,11 +45,12 @@
       newer ones to find: the profile doclint-all.
     -->
     <doclint.groups>all,-missing</doclint.groups>
-    <!-- of the JVMs that run the tests: none lives long enough to be worth a second compiler -->
-    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
-    <!-- what the default run leaves to the profile long: tests with this tag, and the bug checker on code that only tests run -->
+    <!-- of the JVMs that run the tests: none lives long enough to be worth a second compiler; huge pages are Linux's alone -->
+    <jvm.memory>-XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</jvm.memory>
+    <argLine>${jvm.memory} -XX:TieredStopAtLevel=1</argLine>
+    <!-- what the default run leaves to the profile long: tests with this tag, and the bug checker on the example and on code that only tests run -->
     <excludedGroups>long</excludedGroups>
-    <errorprone.excluded>-XepExcludedPaths:.*[/\\]dev[/\\]fanout[/\\](benchmarks|testkit[/\\](contract|memory|simulation))[/\\].*</errorprone.excluded>
+    <errorprone.excluded>-XepExcludedPaths:.*[/\\]dev[/\\]fanout[/\\](benchmarks|examples|testkit[/\\](contract|memory|simulation))[/\\].*</errorprone.excluded>
 
     <slf4j.version>2.0.17</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>

@@ -18,9 +18,11 @@
   <properties>
     <!-- one JVM simulates while the other waits for threads and servers -->
     <forkCount>2</forkCount>
+    <!-- the simulations last, on every file system: they take the processors that are free when the other modules come to their end -->
+    <surefire.runOrder>alphabetical</surefire.runOrder>
     <!-- the simulations are worth the second compiler if it inlines little and does not speculate: a third less time than with the first alone -->
     <argLine>
-      -XX:+UseSerialGC -XX:MaxInlineLevel=5 -XX:FreqInlineSize=70 -XX:InlineSmallCode=600 -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0
+      ${jvm.memory} -XX:MaxInlineLevel=5 -XX:FreqInlineSize=70 -XX:InlineSmallCode=600 -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0
       -XX:PerMethodTrapLimit=0 -XX:PerBytecodeTrapLimit=0
     </argLine>
   </properties>
