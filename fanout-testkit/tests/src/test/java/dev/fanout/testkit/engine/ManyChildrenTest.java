@@ -21,10 +21,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How often the children of one stream read the log: while they catch up with it, and while they take a burst. */
+@Tag("long")
 class ManyChildrenTest {
 
     private static final int EVENTS = 1_000;

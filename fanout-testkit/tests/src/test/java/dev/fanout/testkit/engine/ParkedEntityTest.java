@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An entity that was set aside: what becomes of its later events, and of what people ask for it. */
@@ -189,6 +190,7 @@ class ParkedEntityTest extends FailingScene {
     }
 
     @Test
+    @Tag("long")
     void very_many_broken_entities_behind_one_that_fills_the_log_hold_up_no_good_one() {
         start(this::plain);
         broken.add("bad");

@@ -32,6 +32,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -126,6 +127,7 @@ class StartStopTest {
     }
 
     @Test
+    @Tag("long")
     void two_hundred_concurrent_cycles_with_appends_leave_nothing_and_lose_nothing() throws Exception {
         ExecutorService pool = Executors.newFixedThreadPool(8);
         List<Future<?>> cycles = new ArrayList<>();

@@ -31,6 +31,7 @@ import java.util.concurrent.Future;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scars 38 and 49: races and refusals of ours never break the application's transaction. */
@@ -231,6 +232,7 @@ class AppendRacesTest {
     }
 
     @Test
+    @Tag("long")
     void batches_that_name_the_same_entities_do_not_deadlock() throws Exception {
         List<Callable<Boolean>> all = new ArrayList<>();
         for (int i = 0; i < 8; i++) {

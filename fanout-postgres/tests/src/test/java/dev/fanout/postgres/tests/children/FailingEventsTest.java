@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scars 28, 29, 32, 54, 55: events that can't be applied, and what becomes of everything else. */
@@ -129,6 +130,7 @@ class FailingEventsTest {
 
     /** Scar 29: rows that were given up sat at the head of the batch and starved the good ones. */
     @Test
+    @Tag("long")
     void a_thousand_parked_entities_do_not_hold_up_one_good_event() {
         table.behaves(event ->
                 event.entity().id().startsWith("bad") ? Outcome.park("not for this table") : Outcome.applied());
@@ -240,6 +242,7 @@ class FailingEventsTest {
 
     /** Scar 33: the database was down for a minute, and thousands of events were parked as poison. */
     @Test
+    @Tag("long")
     void a_store_that_is_down_parks_nothing_however_much_waits() {
         try (Yard yard = Yard.with(database, 2, Yard.HASTY, child -> child.projection(table))) {
             yard.appendToEach("e", 50);

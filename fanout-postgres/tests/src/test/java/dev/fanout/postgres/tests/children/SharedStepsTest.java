@@ -50,6 +50,7 @@ class SharedStepsTest {
 
     /** Each row of the ledger bears the id of the transaction that wrote it. */
     @Test
+    @Tag("long")
     void a_hundred_children_at_one_place_share_commits() {
         int children = 100;
         AtomicIntegerArray told = new AtomicIntegerArray(children);

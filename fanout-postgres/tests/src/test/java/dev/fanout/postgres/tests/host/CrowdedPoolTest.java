@@ -24,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,6 +53,7 @@ class CrowdedPoolTest {
 
     @ParameterizedTest
     @CsvSource({"1, true", "1, false", "2, true"})
+    @Tag("long")
     void a_small_pool_delivers_everything_to_transactional_children_of_many_partitions(int size, boolean autoCommit) {
         try (HikariDataSource pool = pool(size, autoCommit);
                 Fanout<Connection> fanout = fanout(pool)

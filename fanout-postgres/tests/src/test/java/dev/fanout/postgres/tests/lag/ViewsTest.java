@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The views, read by an ordinary reader. */
@@ -60,6 +61,7 @@ class ViewsTest {
     }
 
     @Test
+    @Tag("long")
     void the_account_of_each_child_adds_up_at_every_moment_under_load() {
         fanout.start();
         List<CompletableFuture<Void>> writers = new ArrayList<>();
@@ -108,6 +110,7 @@ class ViewsTest {
 
     /** The embedded server brings no client, so this runs where one is installed. */
     @Test
+    @Tag("long")
     void psql_reads_each_view_under_load() throws Exception {
         Optional<Path> psql = Pattern.compile(File.pathSeparator)
                 .splitAsStream(System.getenv("PATH"))

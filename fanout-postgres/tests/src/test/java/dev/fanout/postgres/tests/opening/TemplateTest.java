@@ -8,10 +8,12 @@ import dev.fanout.testkit.DatabaseTemplate;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.PostgresServer;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a test class pays for its database. Copies and migrations take turns, so that a busy machine meets both. */
 @FanoutTest
+@Tag("long")
 class TemplateTest {
 
     private static final int ROUNDS = 5;

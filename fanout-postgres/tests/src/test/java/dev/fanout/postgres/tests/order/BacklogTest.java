@@ -15,11 +15,13 @@ import java.sql.Connection;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scar 4: rows at the boundary of a page were lost, and paging over equal timestamps ended early. */
 @FanoutTest
+@Tag("long")
 class BacklogTest {
 
     private static final int PAGE = 100;

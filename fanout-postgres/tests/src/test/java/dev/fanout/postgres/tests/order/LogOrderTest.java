@@ -20,6 +20,7 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scars 1, 2, 3, 5, 9, 48 and 51: whoever else has a transaction open. */
@@ -142,6 +143,7 @@ class LogOrderTest {
     }
 
     @Test
+    @Tag("long")
     void five_thousand_appends_that_become_visible_below_the_mark_are_all_published() throws Exception {
         List<Append> many = new ArrayList<>();
         for (int i = 0; i < 5_000; i++) {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -73,6 +74,7 @@ class WakesCountedTest {
     }
 
     @Test
+    @Tag("long")
     void under_load_almost_none_notifies_and_all_are_delivered() {
         int before = heard.appended();
         List<CompletableFuture<Void>> writers = new ArrayList<>();

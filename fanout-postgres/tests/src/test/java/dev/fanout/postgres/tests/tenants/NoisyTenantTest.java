@@ -20,10 +20,12 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A tenant with a backlog in front of one with an event now and then, at a table that is slow to write. */
 @FanoutTest
+@Tag("long")
 class NoisyTenantTest {
 
     private static final int NOISE = 2_000;
