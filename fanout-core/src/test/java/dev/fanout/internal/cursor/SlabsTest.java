@@ -12,10 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -168,33 +170,26 @@ class SlabsTest {
     void cursors_that_ask_at_the_same_time_wait_for_one_answer() throws Exception {
         slabs.add(new Reader(AT, 0));
         slabs.add(new Reader(AT, 0));
-        CountDownLatch asked = new CountDownLatch(1);
         CountDownLatch answer = new CountDownLatch(1);
         AtomicInteger others = new AtomicInteger();
-        ExecutorService threads = Executors.newFixedThreadPool(5);
-        try {
-            Future<List<LogRecord>> first = threads.submit(() -> slabs.read(AT, 0, 10, () -> {
-                asked.countDown();
-                await(answer);
-                return log(0, 10);
-            }));
-            asked.await();
-            List<Future<List<LogRecord>>> rest = new ArrayList<>();
-            for (int i = 0; i < 4; i++) {
-                rest.add(threads.submit(() -> slabs.read(AT, 0, 3, () -> {
-                    others.incrementAndGet();
-                    return log(0, 3);
-                })));
-            }
-            answer.countDown();
-            assertThat(first.get()).hasSize(10);
-            for (Future<List<LogRecord>> one : rest) {
-                assertThat(one.get()).hasSize(3);
-            }
-            assertThat(others).hasValue(0);
-        } finally {
-            threads.shutdownNow();
+        Future<List<LogRecord>> first = whenItWaits(() -> slabs.read(AT, 0, 10, () -> {
+            await(answer);
+            return log(0, 10);
+        }));
+        List<Future<List<LogRecord>>> rest = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            rest.add(whenItWaits(() -> slabs.read(AT, 0, 3, () -> {
+                others.incrementAndGet();
+                return log(0, 3);
+            })));
         }
+        answer.countDown();
+
+        assertThat(first.get()).hasSize(10);
+        for (Future<List<LogRecord>> one : rest) {
+            assertThat(one.get()).hasSize(3);
+        }
+        assertThat(others).hasValue(0);
     }
 
     @Test
@@ -329,6 +324,17 @@ class SlabsTest {
         return slabs.read(AT, from, limit, List::of).stream()
                 .map(LogRecord::position)
                 .toList();
+    }
+
+    /** Reads on a thread of its own, and returns when that waits or is through. */
+    private static Future<List<LogRecord>> whenItWaits(Callable<List<LogRecord>> read) {
+        FutureTask<List<LogRecord>> task = new FutureTask<>(read);
+        Thread thread = new Thread(task, "reader");
+        thread.start();
+        while (thread.getState() != Thread.State.WAITING && !task.isDone()) {
+            Thread.yield();
+        }
+        return task;
     }
 
     private static void await(CountDownLatch latch) {
