@@ -14,8 +14,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -118,24 +116,17 @@ class SlabsTest {
     /** It was told of it once, and would have slept until the next one comes. */
     @Test
     void who_asks_after_growth_is_not_content_with_an_answer_from_before() throws Exception {
-        CountDownLatch asked = new CountDownLatch(1);
         CountDownLatch answer = new CountDownLatch(1);
-        ExecutorService threads = Executors.newFixedThreadPool(2);
-        try {
-            Future<List<LogRecord>> before = threads.submit(() -> slabs.read(AT, 0, 10, () -> {
-                asked.countDown();
-                await(answer);
-                return List.of();
-            }));
-            asked.await();
-            slabs.grown(AT, 1);
-            Future<List<LogRecord>> after = threads.submit(() -> slabs.read(AT, 0, 10, () -> log(0, 1)));
-            answer.countDown();
-            assertThat(before.get()).isEmpty();
-            assertThat(after.get()).hasSize(1);
-        } finally {
-            threads.shutdownNow();
-        }
+        Future<List<LogRecord>> before = whenItWaits(() -> slabs.read(AT, 0, 10, () -> {
+            await(answer);
+            return List.of();
+        }));
+        slabs.grown(AT, 1);
+        Future<List<LogRecord>> after = whenItWaits(() -> slabs.read(AT, 0, 10, () -> log(0, 1)));
+        answer.countDown();
+
+        assertThat(before.get()).isEmpty();
+        assertThat(after.get()).hasSize(1);
     }
 
     @Test
