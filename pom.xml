@@ -20,6 +20,7 @@
   </licenses>
 
   <modules>
+    <module>.format.xml</module>
     <module>fanout-core</module>
     <module>fanout-postgres</module>
     <module>fanout-testkit</module>
@@ -294,10 +295,6 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
       </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-      </plugin>
     </plugins>
 
     <pluginManagement>
@@ -387,29 +384,11 @@
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
+        <!-- .format.xml runs it -->
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
           <version>${plugin.spotless.version}</version>
-          <configuration>
-            <java>
-              <palantirJavaFormat>
-                <version>${palantir-java-format.version}</version>
-              </palantirJavaFormat>
-              <licenseHeader>
-                <content>// SPDX-License-Identifier: Apache-2.0</content>
-              </licenseHeader>
-            </java>
-          </configuration>
-          <executions>
-            <execution>
-              <id>format</id>
-              <phase>verify</phase>
-              <goals>
-                <goal>check</goal>
-              </goals>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
