@@ -16,7 +16,6 @@ import dev.fanout.internal.node.Reconciler.Job;
 import dev.fanout.internal.relay.RelayWorker;
 import dev.fanout.internal.retention.Janitor;
 import dev.fanout.internal.step.Activity;
-import dev.fanout.internal.step.Aside;
 import dev.fanout.internal.step.Outages;
 import dev.fanout.spi.Attachments.Swept;
 import dev.fanout.spi.Layout;
@@ -31,7 +30,6 @@ import dev.fanout.spi.Wakes;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -134,48 +132,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         monitoring.signal();
     }
 
-    /**
-     * Ends by a moment, and by {@link Engine#PARTING} from the end of the steps where there is less time left for goodbyes.
-     * MUST end the heartbeat last: a lease that is not renewed while its worker still acts gets a second owner. A node
-     * with a handler that does not end in time does not leave: others wait for the rest of its lease.
-     */
+    /** Returns whether everything has ended by that moment. */
     boolean stop(long deadline) {
-        Future<?> passes = reconciling.stop();
-        boolean inTime = await(passes, deadline);
-        inTime &= await(monitoring.stop(), deadline);
-        inTime &= await(reconciler.stopAll(), deadline);
-        long later = Math.max(0, deadline - platform.nanoTime());
-        long parting = platform.nanoTime() + Math.max(later, Engine.PARTING.toNanos());
-        if (passes.isDone()) {
-            inTime &= aside("release leases", reconciler::releaseAll, parting);
-        }
-        inTime &= aside("stop listening", () -> store.wakes().stop(), parting);
-        inTime &= await(heartbeat.stop(), parting);
-        return inTime && aside("leave", membership::leave, parting);
-    }
-
-    private boolean await(Future<?> end, long deadline) {
-        return platform.await(end, Math.max(0, deadline - platform.nanoTime()));
-    }
-
-    /** What may block in the store is left behind when time is over. */
-    private boolean aside(String what, Runnable action, long deadline) {
-        Future<?> end = Aside.begin(platform, () -> {
-            quietly(what, action);
-            return true;
-        });
-        return await(end, deadline);
-    }
-
-    private static void quietly(String what, Runnable action) {
-        try {
-            action.run();
-        } catch (RuntimeException failure) {
-            LOG.info(
-                    "could not {} while stopping, others wait for the lease to run out cause={}",
-                    what,
-                    failure.toString());
-        }
+        return new Departure(platform, store.wakes(), membership, heartbeat, reconciler, reconciling, monitoring)
+                .by(deadline);
     }
 
     private void reconcileSoon() {

@@ -28,6 +28,7 @@ public final class Membership implements Worker {
     private Set<String> told = Set.of();
     private volatile long node = -1;
     private volatile long renewed;
+    private volatile boolean withdrawn;
     private volatile Runnable joined = () -> {};
 
     /**
@@ -56,7 +57,7 @@ public final class Membership implements Worker {
     @Override
     public Next step() {
         long begun = platform.nanoTime();
-        Set<String> able = children.get();
+        Set<String> able = withdrawn ? Set.of() : children.get();
         if (node >= 0 && leases.beat(node)) {
             renewed = begun;
             tellIfChanged(able);
@@ -105,6 +106,11 @@ public final class Membership implements Worker {
     public boolean isSafe(long owner) {
         long length = settings.leaseLength().toNanos();
         return owner == node && platform.nanoTime() - renewed < length - length / 5;
+    }
+
+    /** Says from the next beat on that this node can run no child, so that none is placed here any more. */
+    public void withdraw() {
+        withdrawn = true;
     }
 
     /** Leaves, so that others need not wait for the counter. */

@@ -23,6 +23,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -193,8 +194,20 @@ public final class Reconciler implements Worker, Ownership {
      * @return completed when all have
      */
     public CompletableFuture<Void> stopAll() {
-        return CompletableFuture.allOf(
-                running.values().stream().map(one -> one.activity.stop()).toArray(CompletableFuture[]::new));
+        return stopEach(running.values().stream());
+    }
+
+    /**
+     * Asks the workers to end that call a child's code.
+     *
+     * @return completed when they have
+     */
+    public CompletableFuture<Void> stopChildren() {
+        return stopEach(running.values().stream().filter(one -> !one.job.child().isEmpty()));
+    }
+
+    private static CompletableFuture<Void> stopEach(Stream<Running> some) {
+        return CompletableFuture.allOf(some.map(one -> one.activity.stop()).toArray(CompletableFuture[]::new));
     }
 
     /** Gives back every lease whose worker has ended, so that others need not wait. The last thing a node does. */
