@@ -44,11 +44,26 @@ public final class PostgresRetention implements Retention {
 
     @Override
     public Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
+        awaitAttaching(partition, from);
         return steps.run("removing old records", lease, (connection, opening, answersOfOpening) -> {
             String sql = statements.chain(opening, "remove-records", "prune-delivered", "demand-lease");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 bind(lease, partition, from, before, limit, statement);
                 return batch(Answers.of(statement).skip(answersOfOpening).rows());
+            }
+        });
+    }
+
+    private void awaitAttaching(StreamPartition partition, long from) {
+        steps.run("waiting for who attaches a child", (connection, opening, answersOfOpening) -> {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.chain(opening, "await-attaching"))) {
+                Parameters.of(statement)
+                        .add(database.idleTimeout())
+                        .add(partition.stream())
+                        .add(partition.partition())
+                        .add(from);
+                return statement.execute();
             }
         });
     }

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -48,6 +49,13 @@ class RemovalTest {
     private static final int APPENDS = 150;
     private static final String QUEUE = "reviews";
     private static final int INSTANCES = 3;
+    private static final String DELIVERED = "select count(*) from fanout.queue_delivered";
+    private static final String WAITING =
+            "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'";
+    private static final String SLOW_ATTACHING = """
+            create function held() returns trigger language plpgsql as 'begin perform pg_advisory_xact_lock(1); return null; end';
+            create constraint trigger held after insert on fanout.attachment deferrable initially deferred
+                for each row execute function held()""";
 
     private final TestDatabase database;
 
@@ -122,7 +130,7 @@ class RemovalTest {
                 .child(
                         Engines.CHILD,
                         child -> child.of(Engines.STREAM).projection(diary).fromBeginning())
-                .child(QUEUE, child -> child.of(Engines.STREAM).queue())
+                .child(QUEUE, child -> child.of(Engines.STREAM).queue().fromBeginning())
                 .build();
         Queue queue = fanout.queue(QUEUE);
         queue.register(IntStream.range(0, INSTANCES)
@@ -177,6 +185,43 @@ class RemovalTest {
             threads.shutdownNow();
         }
         diary.assertToldOnceInOrder();
+    }
+
+    /** It begins at records that are gone by then, and may find them in memory: its instances would get them twice. */
+    @Test
+    void what_instances_have_got_is_not_forgotten_while_their_queue_is_being_attached_again() throws Exception {
+        try (HikariDataSource pool = database.pool(8);
+                HikariDataSource own = janitorsPool();
+                PostgresStore janitors = PostgresStore.of(own);
+                Connection holder = database.connect();
+                Statement hold = holder.createStatement()) {
+            LongAdder worked = new LongAdder();
+            try (Fanout<Connection> fanout = withQueue(pool, new Diary(), worked)) {
+                IntStream.range(0, 10).forEach(i -> Engines.append(fanout, "asset-" + i));
+                await().atMost(Engines.PATIENCE).until(() -> worked.sum() == 10 * INSTANCES);
+                fanout.children().detach(QUEUE);
+            }
+            long known = database.number(DELIVERED);
+            Lease lease = steal(janitors);
+            StreamPartition at = at(janitors);
+            database.execute(SLOW_ATTACHING);
+            hold.execute("select pg_advisory_lock(1)");
+            try (Fanout<Connection> admin = Engines.on(pool)
+                    .child(QUEUE, child -> child.of(Engines.STREAM).queue().fromBeginning())
+                    .build()) {
+                Future<?> attach =
+                        CompletableFuture.runAsync(() -> admin.children().attach(QUEUE), Engines.ASIDE);
+                await().atMost(Engines.PATIENCE).until(() -> database.number(WAITING) == 1);
+                Future<Long> removal = CompletableFuture.supplyAsync(
+                        () -> removeInTwoSteps(janitors.retention(), lease, at), Engines.ASIDE);
+                await().atMost(Engines.PATIENCE).until(() -> removal.isDone() || database.number(WAITING) == 2);
+                hold.execute("select pg_advisory_unlock(1)");
+                attach.get();
+
+                assertThat(removal.get()).isEqualTo(9);
+            }
+            assertThat(database.number(DELIVERED)).isPositive().isEqualTo(known);
+        }
     }
 
     private long waitingForJanitor() {
@@ -248,6 +293,13 @@ class RemovalTest {
     private static long removeAll(Retention retention, Lease lease, StreamPartition at, int limit) {
         Retention.Batch batch = retention.remove(lease, at, 0, retention.now().plus(Duration.ofHours(1)), limit);
         return batch.records();
+    }
+
+    /** The second prunes what the first has removed. */
+    private static long removeInTwoSteps(Retention retention, Lease lease, StreamPartition at) {
+        long removed = removeAll(retention, lease, at, 100);
+        retention.remove(lease, at, removed, retention.now(), 100);
+        return removed;
     }
 
     /** A resource of its own, so that the engine's own janitor is not in the way. */
