@@ -129,6 +129,7 @@ public final class TestDatabase implements AutoCloseable {
      * @return how many rows the first statement changed, 0 if it does not change rows
      */
     public int execute(String sql, @Nullable Object... parameters) {
+        reader.release(); // it may change what sessions begin with
         try (Connection connection = connect();
                 PreparedStatement statement = connection.prepareStatement(sql)) {
             bind(statement, parameters);

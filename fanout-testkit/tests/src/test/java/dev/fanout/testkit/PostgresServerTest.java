@@ -121,6 +121,15 @@ class PostgresServerTest {
     }
 
     @Test
+    void a_question_sees_the_defaults_that_were_just_changed() {
+        try (TestDatabase database = server.createDatabase()) {
+            database.text("SHOW work_mem");
+            database.execute("ALTER DATABASE " + database.name() + " SET work_mem = '77MB'");
+            assertThat(database.text("SHOW work_mem")).isEqualTo("77MB");
+        }
+    }
+
+    @Test
     void a_pool_has_the_size_that_was_asked_for(TestDatabase database) throws Exception {
         try (var pool = database.pool(2);
                 Connection one = pool.getConnection();
