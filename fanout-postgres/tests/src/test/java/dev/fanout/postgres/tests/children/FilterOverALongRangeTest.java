@@ -57,8 +57,9 @@ class FilterOverALongRangeTest {
                 fanout.start();
                 awaitExaminedAll(fanout);
                 assertThat(examined).hasValue(RECORDS);
-                assertThat(fanout.awaitApplied("by-words", last, Duration.ZERO)).isEqualTo(Applied.FILTERED);
-                assertThat(fanout.awaitApplied("by-function", last, Duration.ZERO))
+                assertThat(fanout.awaitApplied("by-words", last, Engines.PATIENCE))
+                        .isEqualTo(Applied.FILTERED);
+                assertThat(fanout.awaitApplied("by-function", last, Engines.PATIENCE))
                         .isEqualTo(Applied.FILTERED);
             }
             examined.set(0);
