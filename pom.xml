@@ -23,6 +23,7 @@
     <module>.format.xml</module>
     <module>fanout-core</module>
     <module>fanout-postgres</module>
+    <module>fanout-core/tests</module>
     <module>fanout-testkit</module>
     <module>fanout-postgres/tests</module>
     <module>fanout-testkit/benchmarks</module>
