@@ -16,9 +16,10 @@
   <description>Not published: the testkit's own tests, the engine on the store in memory, and the simulations.</description>
 
   <properties>
-    <!-- one JVM simulates while the other waits for threads and servers -->
-    <forkCount>2</forkCount>
-    <!-- the simulations last, on every file system: they take the processors that are free when the other modules come to their end -->
+    <!--
+      The simulations last, on every file system: they take the processors that are free when the other modules come to their end.
+      And in one JVM with the other tests, which have had much of the engine compiled by then.
+    -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
     <!-- the simulations are worth the second compiler if it inlines little and does not speculate: a third less time than with the first alone -->
     <argLine>
