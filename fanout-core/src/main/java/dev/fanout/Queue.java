@@ -45,7 +45,8 @@ public interface Queue {
      * @param spec its description
      * @param state what it gets now; of several partitions that differ, the last of these states
      * @param cause what its function failed with; null where it does not fail
-     * @param lost how many records the stream removed before it had caught up with them, whether or not it wanted them
+     * @param lost how many records the stream removed before it had caught up with them, whether or not it wanted them, or had got
+     *     them before the queue was attached anew
      * @param discarded how many parked events were given up
      */
     record Instance(
