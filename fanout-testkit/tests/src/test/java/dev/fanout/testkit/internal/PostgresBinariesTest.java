@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 class PostgresBinariesTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
     @Test
-    @Tag("long")
     void jvms_that_unpack_at_the_same_time_share_one_result(@TempDir Path home) throws Exception {
         List<ChildJvm> jvms =
                 Stream.generate(() -> unpackingInto(home)).limit(2).toList();

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** What the status and the views say of a child that is rebuilt in place. */
 @FanoutTest
+@Tag("long")
 class RebuildLagTest {
 
     private static final int EVENTS = 21;
@@ -90,7 +91,6 @@ class RebuildLagTest {
     }
 
     @Test
-    @Tag("long")
     void the_log_tells_how_far_a_rebuild_is_and_that_it_has_ended() {
         try (Warnings log = new Warnings()) {
             fanout.rebuilds().start("search");

@@ -25,9 +25,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scars 23 and 33: the engine waits, reconnects and drains; the host goes on, and hears of it once per change. */
+@Tag("long")
 class OutageTest {
 
     private static EmbeddedPostgres server;

@@ -15,6 +15,7 @@ import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * takes over, and the first goes on (SIGCONT). Who told what stands in the database.
  */
 @FanoutTest
+@Tag("long")
 class StoppedOwnerTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

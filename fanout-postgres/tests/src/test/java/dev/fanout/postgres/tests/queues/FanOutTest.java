@@ -44,6 +44,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @FanoutTest
+@Tag("long")
 class FanOutTest {
 
     private static final String TENANT = EntityRef.DEFAULT_TENANT;
@@ -161,7 +162,6 @@ class FanOutTest {
     }
 
     @Test
-    @Tag("long")
     void late_joiners_catch_up_while_events_come_and_nothing_is_there_twice() throws Exception {
         try (Fanout<Connection> fanout = Reviews.on(pool, 2).build()) {
             fanout.start();
@@ -285,7 +285,6 @@ class FanOutTest {
     }
 
     @Test
-    @Tag("long")
     void an_event_that_very_many_instances_want_reaches_all_of_them() throws Exception {
         // an answer may take as long as a lease, and these statements write tens of thousands of rows
         Settings patient = Engines.BRISK.leaseLength(Engines.PATIENCE);

@@ -32,10 +32,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Invariant 12: a rebuilt projection equals the live one at the same point. */
 @FanoutTest
+@Tag("long")
 class RebuildTest {
 
     private static final String EVENTS = """

@@ -28,10 +28,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A transactional projection with a table for each generation, and a view for its readers. */
 @FanoutTest
+@Tag("long")
 class TablesBesideTest {
 
     private static final String EVENTS = """

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** An event that passed every limit was more than anybody could read: 27 KB of numbers, or headers without end. */
 @FanoutTest
+@Tag("long")
 class LargeEventsTest {
 
     private static final int LIMIT = 1 << 20;
@@ -123,7 +124,6 @@ class LargeEventsTest {
     }
 
     @Test
-    @Tag("long")
     void events_at_the_limit_are_published_and_delivered_in_a_small_heap() throws Exception {
         int events = 40;
         String numbers = "[" + String.join(",", Collections.nCopies(523, "1e999")) + "]";
