@@ -60,6 +60,9 @@ public final class Settings implements Cloneable {
             throw new IllegalArgumentException("linger " + linger + ": use zero or more");
         }
         Bounds.notEndless("linger", linger);
+        if (leaseLength.compareTo(Duration.ofDays(1)) > 0) {
+            throw new IllegalArgumentException("leaseLength " + leaseLength + ": use at most a day");
+        }
         if (leaseLength.compareTo(heartbeatInterval.multipliedBy(3)) < 0) {
             throw new IllegalArgumentException(
                     "leaseLength " + leaseLength + " is shorter than three heartbeats of " + heartbeatInterval
@@ -155,8 +158,8 @@ public final class Settings implements Cloneable {
     }
 
     /**
-     * {@return how long a counter must stand still before its node counts as dead. Default 10 s: longer than a full
-     * garbage collection or a network hiccup, short enough for people}
+     * {@return how long this node's counter must stand still before others take it for dead; nodes need not agree on it. Default
+     * 10 s: longer than a full garbage collection or a network hiccup, short enough for people. At most a day}
      */
     public Duration leaseLength() {
         return leaseLength;

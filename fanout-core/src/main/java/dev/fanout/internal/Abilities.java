@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The children that this process can run now: those that it declares, but for queues with an instance that filters by a function
- * which is not registered here, and for children whose projection has met an event that it does not know. They are left to others.
- * Safe for use by many threads.
+ * which is not registered here, for children whose projection has met an event that it does not know, and for those that are
+ * attached as something else by now. They are left to others. Safe for use by many threads.
  *
  * <p>Each node tells all others what it can run: names of children, {@code child@} for one of whose store it can fill another copy than the
  * first, and for each queue the functions that its instances may filter by, as {@code queue(function)}.
@@ -36,6 +36,7 @@ final class Abilities {
     private final Queues queues;
     private final Set<String> givenUp = ConcurrentHashMap.newKeySet();
     private volatile Set<String> unable = Set.of();
+    private volatile Set<String> replaced = Set.of();
 
     /**
      * Begins able to run everything.
@@ -55,6 +56,7 @@ final class Abilities {
         Set<String> names = new TreeSet<>(roster.names());
         names.removeAll(unable);
         names.removeAll(givenUp);
+        names.removeAll(replaced);
         roster.all().stream()
                 .filter(child -> Copy.projectionOf(child) instanceof Generations && names.contains(child.name()))
                 .forEach(child -> names.add(toFill(child.name(), 1)));
@@ -132,6 +134,18 @@ final class Abilities {
                     why);
         }
         return isNew;
+    }
+
+    /** Leaves children to others while they are attached as something else than is declared here; returns whether they are others than before. */
+    boolean replaced(Set<String> now) {
+        Set<String> before = replaced;
+        replaced = now;
+        now.stream()
+                .filter(child -> !before.contains(child))
+                .forEach(child -> LOG.warn(
+                        "child={} is left to other processes: it was attached anew with another stream, kind or target than is declared here",
+                        child));
+        return !now.equals(before);
     }
 
     /** Whether an instance may be changed so that this process can run its queue again. */

@@ -79,7 +79,7 @@ public final class HistoryPruning {
         Layout layout = engine.store().leases().survey().layout();
         List<Attachments.Stored> all = engine.store().attachments().all();
         Set<String> queues = all.stream()
-                .filter(child -> child.kind().equals(Kind.QUEUE.name()))
+                .filter(child -> child.attachment().kind().equals(Kind.QUEUE.name()))
                 .map(child -> child.attachment().child())
                 .collect(Collectors.toSet());
         Map<String, Set<Integer>> roots = new TreeMap<>();

@@ -317,9 +317,14 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         }
         resources =
                 resources.of(survey.layout(), roster.all(), survey.incarnation().no());
+        if (abilities.replaced(resources.replaced())) {
+            changed();
+        }
         parts.budget().divideAmong(resources.cursors());
         strangers.compare(survey.layout(), roster.names());
-        unowned.compare(survey.layout(), alive, platform.nanoTime());
+        if (!membership.isWithdrawn()) { // or it would wake somebody for its own closing
+            unowned.compare(survey.layout(), alive, platform.nanoTime());
+        }
         if (abilities.lacksAny()) { // perhaps the whole queue waits until an instance is changed
             lookAtAbilities();
         }

@@ -12,6 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * What can be owned, as of one layout: {@code lane/<n>} for each lane of the store, {@code retention} once, and
@@ -35,6 +38,7 @@ final class Resources<T> {
     private final Map<String, Job> all = new LinkedHashMap<>();
     private final Map<String, Child<T>> children = new LinkedHashMap<>();
     private final Map<String, Rebuild<T>> rebuilds = new LinkedHashMap<>();
+    private final Set<String> replaced = new TreeSet<>();
 
     /** One partition of one child: the same only under the same attachment and declaration, in the same life of the database. */
     record Child<T>(ChildSpec<T> spec, Attachment attachment, StreamPartition partition, int incarnation) {}
@@ -49,13 +53,30 @@ final class Resources<T> {
         layout.streams().forEach(stream -> all.put(lane(stream.lane()), new Job("", LANE)));
         all.put(RETENTION, new Job("", RETENTION));
         for (ChildSpec<T> spec : specs) {
-            layout.attachments().stream()
+            List<Attachment> attached = layout.attachments().stream()
                     .filter(attachment -> attachment.declared().equals(spec.name()))
-                    .forEach(attachment -> add(spec, attachment));
+                    .toList();
+            if (!attached.stream().allMatch(attachment -> fits(spec, attachment))) {
+                replaced.add(spec.name());
+                continue;
+            }
+            attached.forEach(attachment -> add(spec, attachment));
             layout.rebuilds().stream()
                     .filter(rebuild -> rebuild.child().equals(spec.name()))
                     .forEach(rebuild -> add(new Rebuild<>(spec, rebuild)));
         }
+    }
+
+    /** MUST ask all that opening a store does: the code of another kind of child would move the cursor, and its events be missed. */
+    private boolean fits(ChildSpec<T> spec, Attachment attachment) {
+        OptionalInt target = attachment.target();
+        return attachment.kind().equals(String.valueOf(spec.kind()))
+                && nameOf(attachment.stream()).equals(spec.stream())
+                && Objects.equals(target.isPresent() ? nameOf(target.getAsInt()) : null, spec.target());
+    }
+
+    private String nameOf(int stream) {
+        return layout.stream(stream).map(Layout.Stream::name).orElse("");
     }
 
     private void add(Rebuild<T> rebuild) {
@@ -67,10 +88,6 @@ final class Resources<T> {
 
     private void add(ChildSpec<T> spec, Attachment attachment) {
         Layout.Stream stream = layout.stream(attachment.stream()).orElseThrow();
-        if (!stream.name().equals(spec.stream())) {
-            // another process moved the child to another stream since: theirs
-            return;
-        }
         for (int partition = 0; partition < stream.partitions(); partition++) {
             String resource = child(attachment.child(), partition);
             Child<T> child = new Child<>(spec, attachment, new StreamPartition(stream.no(), partition), incarnation);
@@ -94,6 +111,11 @@ final class Resources<T> {
 
     Map<String, Job> all() {
         return all;
+    }
+
+    /** The children that this process declares, and another has since attached as something else: they are that one's. */
+    Set<String> replaced() {
+        return replaced;
     }
 
     /** How many partitions the children have that this process can run. */

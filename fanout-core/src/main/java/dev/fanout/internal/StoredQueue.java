@@ -276,7 +276,7 @@ public final class StoredQueue implements Queue {
     private Stream<String> queuesWith(Predicate<Attachments.State> state) {
         Store<?> store = engine.requireOpen();
         return store.attachments().all().stream()
-                .filter(child -> child.kind().equals(Kind.QUEUE.name()) && state.test(child.state()))
+                .filter(child -> child.attachment().kind().equals(Kind.QUEUE.name()) && state.test(child.state()))
                 .map(child -> child.attachment().child());
     }
 }

@@ -28,11 +28,10 @@ public interface Attachments {
      * A child as stored.
      *
      * @param attachment its attachment
-     * @param kind how it is gated
      * @param state where it is
      * @param needsRebuild whether records were gone before it got them, or it may hold what the database has lost
      */
-    record Stored(Layout.Attachment attachment, String kind, State state, boolean needsRebuild) {}
+    record Stored(Layout.Attachment attachment, State state, boolean needsRebuild) {}
 
     /**
      * Reads all children, those that were detached too.

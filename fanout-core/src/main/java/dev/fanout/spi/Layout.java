@@ -80,6 +80,7 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
      *
      * @param no the attachment's number in the store, never given again
      * @param child the child's name
+     * @param kind how it is gated, as it was {@linkplain Declaration.Child#kind() declared}
      * @param stream the number of the stream that it hangs on
      * @param epoch the identity of this attachment
      * @param paused whether its cursors stand still until they are resumed
@@ -90,6 +91,7 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
     public record Attachment(
             int no,
             String child,
+            String kind,
             int stream,
             String epoch,
             boolean paused,
@@ -98,22 +100,6 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
             int generation) {
 
         private static final String COPY = "@";
-
-        /**
-         * An attachment that fills the first copy of its store.
-         *
-         * @param no the attachment's number in the store, never given again
-         * @param child the child's name
-         * @param stream the number of the stream that it hangs on
-         * @param epoch the identity of this attachment
-         * @param paused whether its cursors stand still until they are resumed
-         * @param delay how old a record must be before the child gets it
-         * @param target the number of the stream that it publishes to, empty for a projection
-         */
-        public Attachment(
-                int no, String child, int stream, String epoch, boolean paused, Duration delay, OptionalInt target) {
-            this(no, child, stream, epoch, paused, delay, target, 0);
-        }
 
         /**
          * Names the attachment that fills another copy of a child's store while the child goes on. No child can be declared under
@@ -146,17 +132,18 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
         }
 
         /**
-         * An attachment of a projection.
+         * An attachment that publishes to no stream, and fills the first copy of its store.
          *
          * @param no the attachment's number in the store, never given again
          * @param child the child's name
+         * @param kind how it is gated
          * @param stream the number of the stream that it hangs on
          * @param epoch the identity of this attachment
          * @param paused whether its cursors stand still until they are resumed
          * @param delay how old a record must be before the child gets it
          */
-        public Attachment(int no, String child, int stream, String epoch, boolean paused, Duration delay) {
-            this(no, child, stream, epoch, paused, delay, OptionalInt.empty());
+        public Attachment(int no, String child, String kind, int stream, String epoch, boolean paused, Duration delay) {
+            this(no, child, kind, stream, epoch, paused, delay, OptionalInt.empty(), 0);
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi;
 
+import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,10 +22,11 @@ public interface Leases {
      * @param no its number, never used again
      * @param name its name, for people
      * @param heartbeat its counter
+     * @param leaseLength how long its counter must stand still before it counts as dead
      * @param children the children that it can run, as {@code child@} those of whose store it can fill any copy, and as
      *     {@code queue(function)} what instances of queues may filter by
      */
-    record Node(long no, String name, long heartbeat, Set<String> children) {
+    record Node(long no, String name, long heartbeat, Duration leaseLength, Set<String> children) {
 
         /** Copies the set. */
         public Node {
@@ -90,10 +92,11 @@ public interface Leases {
      * Adds a node.
      *
      * @param name its name, for people
+     * @param leaseLength how long its counter must stand still before others may take its leases; in whole milliseconds, at most a day
      * @param children the children that it can run
      * @return its number, never used before
      */
-    long join(String name, Set<String> children);
+    long join(String name, Duration leaseLength, Set<String> children);
 
     /**
      * Raises a node's counter. Runs apart from all other work, so that nothing can starve it.

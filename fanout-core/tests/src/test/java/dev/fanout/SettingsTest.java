@@ -79,6 +79,14 @@ class SettingsTest {
         }
     }
 
+    /** Half of it is a timeout of the database, which counts no further than 24 days: nothing was delivered. */
+    @Test
+    void a_lease_of_more_than_a_day_is_refused() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Settings.defaults().leaseLength(Duration.ofDays(60)))
+                .withMessageContaining("at most a day");
+    }
+
     @Test
     void a_lease_that_one_lost_heartbeat_would_cost_is_refused() {
         assertThatIllegalArgumentException()

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 /**
  * This node's place among the others: joins, raises the counter, and knows until when its leases can't have been taken.
  *
- * <p>Others take this node for dead when they have not seen its counter move for the length of a lease. So its leases are
+ * <p>Others take this node for dead when they have not seen its counter move for the length of its lease. So its leases are
  * safe for that long from <em>before</em> the last renewal that succeeded was sent; a fifth of it is kept as a margin for
  * a step that has already begun. If renewals fail for longer, every worker stands still by itself.
  */
@@ -62,7 +62,7 @@ public final class Membership implements Worker {
             renewed = begun;
             tellIfChanged(able);
         } else {
-            node = leases.join(name, able);
+            node = leases.join(name, settings.leaseLength(), able);
             told = able;
             renewed = begun;
             joined.run();
@@ -111,6 +111,11 @@ public final class Membership implements Worker {
     /** Says from the next beat on that this node can run no child, so that none is placed here any more. */
     public void withdraw() {
         withdrawn = true;
+    }
+
+    /** {@return whether it has withdrawn} */
+    public boolean isWithdrawn() {
+        return withdrawn;
     }
 
     /** Leaves, so that others need not wait for the counter. */

@@ -100,7 +100,7 @@ public final class Reconciler implements Worker, Ownership {
     private final FanoutListener listener;
     private final Outages outages;
     private final Runnable passSoon;
-    private final Liveness liveness;
+    private final Liveness liveness = new Liveness();
     private final Map<String, Running> running = new ConcurrentHashMap<>();
     private int passes;
     /** Leases that were lost with no outage to explain it, and not told of yet. */
@@ -156,7 +156,6 @@ public final class Reconciler implements Worker, Ownership {
         this.listener = listener;
         this.outages = outages;
         this.passSoon = passSoon;
-        this.liveness = new Liveness(settings.leaseLength());
     }
 
     @Override

@@ -58,8 +58,8 @@ final class Listener implements Runnable {
         private @Nullable Holder suspect;
         private long suspectedSince = since;
 
-        /** Whether nobody is alive for whom the holder listens: its node's counter has stood still for a lease. */
-        boolean isDead(Holder holder, Duration lease) {
+        /** Whether nobody is alive for whom the holder listens: its node's counter has stood still for its lease. */
+        boolean isDead(Holder holder) {
             if (holder.node() == null) {
                 return true;
             }
@@ -68,7 +68,7 @@ final class Listener implements Runnable {
                 suspect = holder;
                 suspectedSince = now;
             }
-            return now - suspectedSince >= lease.toNanos();
+            return now - suspectedSince >= holder.lease().toNanos();
         }
     }
 
@@ -228,7 +228,7 @@ final class Listener implements Runnable {
     /** A node that lives is let be: it lets go when it finds that it does not lead the lane, and this relay stays awake so long. */
     private boolean endHolder(ListenerSession open, int lane, Refused tries) throws SQLException {
         Optional<Holder> holder = open.holder(lane);
-        if (holder.isEmpty() || !tries.isDead(holder.get(), database.settings().leaseLength())) {
+        if (holder.isEmpty() || !tries.isDead(holder.get())) {
             return false;
         }
         try {

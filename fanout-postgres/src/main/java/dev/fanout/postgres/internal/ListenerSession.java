@@ -101,15 +101,20 @@ final class ListenerSession implements AutoCloseable {
      * @param pid its backend
      * @param node the node that it listens for; null for nobody's
      * @param heartbeat that node's counter
+     * @param lease the length of that node's lease
      */
-    record Holder(int pid, @Nullable Long node, long heartbeat) {}
+    record Holder(int pid, @Nullable Long node, long heartbeat, Duration lease) {}
 
     Optional<Holder> holder(int lane) throws SQLException {
         try (PreparedStatement statement = prepare("read-wake-holder")) {
             statement.setLong(1, names.key(lane));
             try (ResultSet row = statement.executeQuery()) {
                 return row.next()
-                        ? Optional.of(new Holder(row.getInt(1), row.getObject(2, Long.class), row.getLong(3)))
+                        ? Optional.of(new Holder(
+                                row.getInt(1),
+                                row.getObject(2, Long.class),
+                                row.getLong(3),
+                                Duration.ofMillis(row.getLong(4))))
                         : Optional.empty();
             }
         }

@@ -9,6 +9,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -48,12 +49,13 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     }
 
     @Override
-    public long join(String name, Set<String> children) {
+    public long join(String name, Duration leaseLength, Set<String> children) {
         return sessions.autocommit("joining as a node", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("join-node"))) {
                 Array names = connection.createArrayOf("text", children.toArray());
                 statement.setString(1, name);
-                statement.setArray(2, names);
+                statement.setLong(2, leaseLength.toMillis());
+                statement.setArray(3, names);
                 return firstLong(statement).orElseThrow();
             }
         });

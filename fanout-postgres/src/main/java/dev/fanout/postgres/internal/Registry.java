@@ -41,19 +41,17 @@ final class Registry {
             Layout.Attachment attachment,
             String stream,
             @Nullable String target,
-            String kind,
             boolean detached,
             boolean needsRebuild,
             @Nullable String filter) {
 
         String settings() {
-            return settingsOf(stream, kind, target);
+            return settingsOf(stream, attachment.kind(), target);
         }
 
         Attachments.Stored stored() {
             Attachments.State paused = attachment.paused() ? Attachments.State.PAUSED : Attachments.State.ATTACHED;
-            return new Attachments.Stored(
-                    attachment, kind, detached ? Attachments.State.DETACHED : paused, needsRebuild);
+            return new Attachments.Stored(attachment, detached ? Attachments.State.DETACHED : paused, needsRebuild);
         }
     }
 
@@ -345,7 +343,6 @@ final class Registry {
                         attachment(row),
                         row.getString("stream_name"),
                         row.getString("target_name"),
-                        row.getString("kind"),
                         row.getBoolean("detached"),
                         row.getBoolean("needs_rebuild"),
                         row.getString("filter")));
@@ -360,6 +357,7 @@ final class Registry {
         return new Layout.Attachment(
                 row.getInt("no"),
                 row.getString("child"),
+                row.getString("kind"),
                 row.getInt("stream"),
                 row.getString("epoch"),
                 row.getBoolean("paused"),

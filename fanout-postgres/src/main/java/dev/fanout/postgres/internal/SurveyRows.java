@@ -59,6 +59,7 @@ final class SurveyRows {
                 .map(one -> new Layout.Attachment(
                         one.no(),
                         one.child(),
+                        one.kind(),
                         one.stream(),
                         one.epoch(),
                         one.paused(),
@@ -82,7 +83,12 @@ final class SurveyRows {
     }
 
     private static Node node(ResultSet row) throws SQLException {
-        return new Node(row.getLong("no"), row.getString("name"), row.getLong("value"), names(row));
+        return new Node(
+                row.getLong("no"),
+                row.getString("name"),
+                row.getLong("value"),
+                Duration.ofMillis(row.getInt("target")),
+                names(row));
     }
 
     private static Set<String> names(ResultSet row) throws SQLException {
@@ -112,10 +118,12 @@ final class SurveyRows {
         return new Layout.Attachment(
                 row.getInt("no"),
                 row.getString("name"),
+                names(row).iterator().next(),
                 row.getInt("partition"),
                 row.getString("epoch"),
                 row.getBoolean("flag"),
                 Duration.of(row.getLong("value"), ChronoUnit.MICROS),
-                publishesTo);
+                publishesTo,
+                0);
     }
 }

@@ -204,6 +204,7 @@ create table ${schema}.node (
     id             bigint      generated always as identity (cache 1) primary key,
     name           text        not null,
     heartbeat      bigint      not null default 0,
+    lease_length   interval    not null, -- its own, by which the others judge it
     children       text[]      not null,
     joined_at      timestamptz not null default clock_timestamp(),
     listener_pid   integer,    -- the backend of its listener, which may hold wake locks; null while there is none

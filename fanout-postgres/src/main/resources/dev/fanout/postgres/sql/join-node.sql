@@ -1,5 +1,5 @@
 -- Adds a node. Its number is never used again.
--- Parameters: 1 name, 2 children that it can run (text[])
+-- Parameters: 1 name, 2 the length of its lease (milliseconds), 3 children that it can run (text[])
 -- Writes: node · Locks: the new row
 -- Returns the number.
-insert into ${schema}.node (name, children) values (?, ?) returning id
+insert into ${schema}.node (name, lease_length, children) values (?, ? * interval '1 millisecond', ?) returning id

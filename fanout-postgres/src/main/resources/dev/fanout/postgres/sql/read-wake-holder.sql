@@ -2,10 +2,10 @@
 -- Parameters: 1 the lock's key (WakeNames)
 -- Reads: pg_locks (this database, exclusive holders only: appends hold it shared, for the time of one expression), pg_stat_activity,
 --   node (small) · Locks: nothing
--- Returns the backend's pid, and number and counter of the node that it listens for; null for a session of nobody: a node that left or was
---   removed, or our own from before the connection was lost, of which the server has not heard that it is gone. A start that this role
+-- Returns the backend's pid, and number, counter and lease (milliseconds) of the node that it listens for; null for a session of nobody: a node
+--   that left or was removed, or our own from before the connection was lost, of which the server has not heard that it is gone. A start that this role
 --   may not see is taken for the right one.
-select l.pid, n.id, n.heartbeat
+select l.pid, n.id, n.heartbeat, (extract(epoch from n.lease_length) * 1000)::bigint
   from (select ?::bigint as key) k
   join pg_catalog.pg_locks l
     on l.locktype = 'advisory' and l.objsubid = 1 and l.mode = 'ExclusiveLock' and l.granted

@@ -6,8 +6,8 @@
 --   parked_entity_wish, which holds only what is asked; queue_behind by queue_behind_asked, which holds only who catches up · Locks: nothing
 -- MUST be one statement: a lease is never seen without the node that took it, nor an attachment without the tokens that were raised with
 -- it. A lease with token 0 was never taken.
-select 'node' as kind, n.id as no, n.heartbeat as value, n.name, n.children, 0 as partition, null as epoch, null::integer as target,
-       false as flag
+select 'node' as kind, n.id as no, n.heartbeat as value, n.name, n.children, 0 as partition, null as epoch,
+       (extract(epoch from n.lease_length) * 1000)::integer as target, false as flag
   from ${schema}.node n
 union all
 select 'lease', l.node, l.token, l.resource, null, 0, null, null, false
@@ -25,7 +25,7 @@ union all
   from ${schema}.stream s
  order by s.no)
 union all
-(select 'child', a.no, (extract(epoch from a.delay) * 1000000)::bigint, a.child, null, a.stream, a.epoch, a.target, a.paused
+(select 'child', a.no, (extract(epoch from a.delay) * 1000000)::bigint, a.child, array[a.kind], a.stream, a.epoch, a.target, a.paused
   from ${schema}.attachment a
  where a.detached_at is null
  order by a.no)

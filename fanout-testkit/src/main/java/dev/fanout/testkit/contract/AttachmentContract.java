@@ -41,7 +41,9 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
                 .extracting(stored -> stored.attachment().child())
                 .containsExactly("all", "search", "table");
         assertThat(stored("search").state()).isEqualTo(State.ATTACHED);
-        assertThat(stored("table").kind()).isEqualTo("TRANSACTIONAL");
+        assertThat(stored("table").attachment().kind()).isEqualTo("TRANSACTIONAL");
+        assertThat(store.leases().survey().layout().attachments())
+                .contains(stored("table").attachment());
     }
 
     @Test
@@ -128,7 +130,7 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
         assertThat(held("child/search/1").token()).isGreaterThan(lease.token());
         assertThat(held("child/table/1"))
                 .isEqualTo(new Held("child/table/1", OptionalLong.of(other.node()), other.token()));
-        long node = store.leases().join("late", Set.of("search"));
+        long node = store.leases().join("late", Duration.ofSeconds(10), Set.of("search"));
         assertThat(store.leases().take("child/search/0", 0, node))
                 .as("one that was never taken")
                 .isEmpty();

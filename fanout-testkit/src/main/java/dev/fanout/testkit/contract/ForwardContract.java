@@ -132,7 +132,7 @@ abstract class ForwardContract<T> extends Scene<T> {
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> other.wakes().hold(Look.LANE));
         store.cursors().advance(passingOn(1, 1));
-        long node = store.leases().join("fence", Set.of());
+        long node = store.leases().join("fence", Duration.ofSeconds(10), Set.of());
         store.leases().release(store.leases().take("child/fence/0", 0, node).orElseThrow());
         assertThat(ear.until("released")).isEmpty();
         other.wakes().stop();

@@ -9,6 +9,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Leases.Held;
 import dev.fanout.spi.Leases.Node;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.Test;
 /** {@code Leases}. */
 abstract class LeaseContract<T> extends Scene<T> {
 
+    private static final Duration LONG_LEASE = Duration.ofDays(1).minusMillis(1);
+
     private static final String RESOURCE = "child/search/0";
 
     private Leases leases;
@@ -33,15 +36,16 @@ abstract class LeaseContract<T> extends Scene<T> {
     @BeforeEach
     void join() {
         leases = store.leases();
-        one = leases.join("one", Set.of("search", "table"));
-        two = leases.join("two", Set.of());
+        one = leases.join("one", Duration.ofSeconds(10), Set.of("search", "table"));
+        two = leases.join("two", LONG_LEASE, Set.of());
     }
 
     @Test
     void a_node_that_joined_is_seen_by_all() throws Exception {
         assertThat(anotherNode().leases().survey().nodes())
                 .containsExactlyInAnyOrder(
-                        new Node(one, "one", 0, Set.of("search", "table")), new Node(two, "two", 0, Set.of()));
+                        new Node(one, "one", 0, Duration.ofSeconds(10), Set.of("search", "table")),
+                        new Node(two, "two", 0, LONG_LEASE, Set.of()));
     }
 
     @Test
@@ -81,7 +85,7 @@ abstract class LeaseContract<T> extends Scene<T> {
     @Test
     void the_number_of_a_node_is_never_used_again() {
         leases.remove(two);
-        assertThat(leases.join("three", Set.of())).isNotIn(one, two);
+        assertThat(leases.join("three", Duration.ofSeconds(10), Set.of())).isNotIn(one, two);
     }
 
     @Test

@@ -9,6 +9,7 @@ import dev.fanout.spi.History.Order;
 import dev.fanout.spi.History.Place;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
+import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 
@@ -51,7 +52,7 @@ abstract class RebuiltScene<T> extends AttachedScene<T> {
     }
 
     Lease takeFree(String resource) {
-        long node = store.leases().join("next", Set.of("search", "table"));
+        long node = store.leases().join("next", Duration.ofSeconds(10), Set.of("search", "table"));
         long seen = store.leases().survey().leases().stream()
                 .filter(one -> one.resource().equals(resource))
                 .findFirst()

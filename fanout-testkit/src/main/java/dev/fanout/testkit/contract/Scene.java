@@ -132,13 +132,13 @@ abstract class Scene<T> {
                 .mapToLong(Leases.Held::token)
                 .findFirst()
                 .orElse(0);
-        long node = store.leases().join("contract", Set.of("search", "table"));
+        long node = store.leases().join("contract", Duration.ofSeconds(10), Set.of("search", "table"));
         return store.leases().take(resource, token, node).orElseThrow();
     }
 
     /** Takes what another node owns, which is then stale. */
     Lease takeOver(Lease lease) {
-        long node = store.leases().join("usurper", Set.of("search", "table"));
+        long node = store.leases().join("usurper", Duration.ofSeconds(10), Set.of("search", "table"));
         return store.leases().take(lease.resource(), lease.token(), node).orElseThrow();
     }
 
@@ -161,7 +161,15 @@ abstract class Scene<T> {
     /** A child as another attachment of it would be. */
     Layout.Attachment ofAnotherEpoch(Layout.Attachment own) {
         return new Layout.Attachment(
-                own.no(), own.child(), own.stream(), "00000000000000ee", own.paused(), own.delay(), own.target());
+                own.no(),
+                own.child(),
+                own.kind(),
+                own.stream(),
+                "00000000000000ee",
+                own.paused(),
+                own.delay(),
+                own.target(),
+                0);
     }
 
     List<LogRecord> read(StreamPartition partition) {

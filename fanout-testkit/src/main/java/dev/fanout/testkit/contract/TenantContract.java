@@ -54,7 +54,7 @@ abstract class TenantContract<T> extends Scene<T> {
                 .mapToLong(Held::token)
                 .findFirst()
                 .orElse(0);
-        long node = store.leases().join("contract", Set.of());
+        long node = store.leases().join("contract", Duration.ofSeconds(10), Set.of());
         return store.leases().take(resource, token, node).orElseThrow();
     }
 

@@ -34,7 +34,8 @@ abstract class WakeContract<T> extends Scene<T> {
     void listen() throws Exception {
         other = anotherNode();
         Leases leases = other.leases();
-        fence = leases.take("child/fence/0", 0, leases.join("fence", Set.of())).orElseThrow();
+        fence = leases.take("child/fence/0", 0, leases.join("fence", Duration.ofSeconds(10), Set.of()))
+                .orElseThrow();
         store.wakes().listen(ear);
         ear.until("connected");
     }

@@ -10,13 +10,15 @@ final class Attached {
     private Attached() {}
 
     static Attachment anew(Attachment like, int no, String name, int generation, String epoch) {
-        return new Attachment(no, name, like.stream(), epoch, like.paused(), like.delay(), like.target(), generation);
+        return new Attachment(
+                no, name, like.kind(), like.stream(), epoch, like.paused(), like.delay(), like.target(), generation);
     }
 
     static Attachment delayed(Attachment like, Duration delay) {
         return new Attachment(
                 like.no(),
                 like.child(),
+                like.kind(),
                 like.stream(),
                 like.epoch(),
                 like.paused(),
@@ -29,6 +31,7 @@ final class Attached {
         return new Attachment(
                 like.no(),
                 like.child(),
+                like.kind(),
                 like.stream(),
                 like.epoch(),
                 paused,

@@ -174,13 +174,14 @@ final class LayoutTable {
         Attachment attachment = new Attachment(
                 attachmentNo(),
                 child.name(),
+                child.kind(),
                 stream.no(),
                 child.epoch(),
                 false,
                 child.delay(),
                 target(child),
                 before == null ? 0 : before.attachment().generation());
-        journal.put(children, child.name(), new Stored(attachment, child.kind(), State.ATTACHED, false));
+        journal.put(children, child.name(), new Stored(attachment, State.ATTACHED, false));
         keepFilter(child);
         return attachment;
     }
@@ -188,7 +189,7 @@ final class LayoutTable {
     /** Gives an attached child another number and epoch, for what it is to be filled with anew. */
     Attachment renew(Attachment child, String epoch) {
         Attachment renewed = Attached.anew(child, attachmentNo(), child.child(), child.generation(), epoch);
-        change(child.child(), stored -> new Stored(renewed, stored.kind(), stored.state(), true));
+        change(child.child(), stored -> new Stored(renewed, stored.state(), true));
         return renewed;
     }
 
@@ -199,7 +200,7 @@ final class LayoutTable {
         Attachment copy =
                 Attached.anew(child, attachmentNo(), Attachment.copyOf(child.child(), generation), generation, epoch);
         Stored like = child(child.child()).orElseThrow();
-        journal.put(children, copy.child(), new Stored(copy, like.kind(), State.ATTACHED, false));
+        journal.put(children, copy.child(), new Stored(copy, State.ATTACHED, false));
         return copy;
     }
 
@@ -213,12 +214,12 @@ final class LayoutTable {
         Attachment serving = Attached.delayed(
                 Attached.anew(copy, copy.no(), old.child(), copy.generation(), copy.epoch()), old.delay());
         removeCopy(copy);
-        Stored served = new Stored(serving, stored.kind(), stored.state(), stored.needsRebuild());
+        Stored served = new Stored(serving, stored.state(), stored.needsRebuild());
         journal.put(children, old.child(), with(served, serving));
     }
 
     void rebuilt(Attachment child, boolean needsRebuild) {
-        change(child.child(), stored -> new Stored(stored.attachment(), stored.kind(), stored.state(), needsRebuild));
+        change(child.child(), stored -> new Stored(stored.attachment(), stored.state(), needsRebuild));
     }
 
     private int attachmentNo() {
@@ -265,9 +266,9 @@ final class LayoutTable {
     }
 
     private static void checkKind(Stored stored, Declaration.Child declared) {
-        if (!stored.kind().equals(declared.kind())) {
-            throw new StartRefusedException("child " + declared.name() + ": stored as " + stored.kind()
-                    + ", declared as " + declared.kind() + "; declare what is stored");
+        if (!stored.attachment().kind().equals(declared.kind())) {
+            throw new StartRefusedException("child " + declared.name() + ": stored as "
+                    + stored.attachment().kind() + ", declared as " + declared.kind() + "; declare what is stored");
         }
     }
 
@@ -302,10 +303,7 @@ final class LayoutTable {
                 && change(
                         child,
                         stored -> new Stored(
-                                Attached.paused(stored.attachment(), false),
-                                stored.kind(),
-                                State.DETACHED,
-                                stored.needsRebuild()));
+                                Attached.paused(stored.attachment(), false), State.DETACHED, stored.needsRebuild()));
     }
 
     boolean pause(String child, boolean paused) {
@@ -362,8 +360,8 @@ final class LayoutTable {
 
     /** What is inside the database was restored with it. */
     private static Stored doubted(Stored stored) {
-        boolean foreign = !INSIDE.contains(stored.kind());
-        return new Stored(stored.attachment(), stored.kind(), stored.state(), stored.needsRebuild() || foreign);
+        boolean foreign = !INSIDE.contains(stored.attachment().kind());
+        return new Stored(stored.attachment(), stored.state(), stored.needsRebuild() || foreign);
     }
 
     void remove(Stream stream) {
@@ -394,6 +392,6 @@ final class LayoutTable {
 
     private static Stored with(Stored stored, Attachment attachment) {
         State state = attachment.paused() ? State.PAUSED : State.ATTACHED;
-        return new Stored(attachment, stored.kind(), state, stored.needsRebuild());
+        return new Stored(attachment, state, stored.needsRebuild());
     }
 }

@@ -5,6 +5,8 @@ import dev.fanout.spi.FencedException;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Held;
 import dev.fanout.spi.Leases.Node;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,14 +32,14 @@ final class LeaseTable {
         this.numbers = journal.sequence(1, Journal.AHEAD);
     }
 
-    long join(String name, Set<String> children) {
+    long join(String name, Duration leaseLength, Set<String> children) {
         long no = numbers.next();
-        journal.put(nodes, no, new Node(no, name, 0, children));
+        journal.put(nodes, no, new Node(no, name, 0, leaseLength.truncatedTo(ChronoUnit.MILLIS), children));
         return no;
     }
 
     boolean beat(long no) {
-        return change(no, node -> new Node(no, node.name(), node.heartbeat() + 1, node.children()));
+        return change(no, node -> new Node(no, node.name(), node.heartbeat() + 1, node.leaseLength(), node.children()));
     }
 
     /** Removes a node and frees what it owned. */
@@ -100,7 +102,7 @@ final class LeaseTable {
     }
 
     void knows(long no, Set<String> children) {
-        change(no, node -> new Node(no, node.name(), node.heartbeat(), children));
+        change(no, node -> new Node(no, node.name(), node.heartbeat(), node.leaseLength(), children));
     }
 
     long sweep(Predicate<String> gone) {

@@ -4,6 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -23,8 +24,8 @@ final class MemoryLeases implements Leases {
     }
 
     @Override
-    public long join(String name, Set<String> children) {
-        return link.write(() -> database.leases.join(name, children));
+    public long join(String name, Duration leaseLength, Set<String> children) {
+        return link.write(() -> database.leases.join(name, leaseLength, children));
     }
 
     @Override

@@ -49,7 +49,8 @@ final class MemoryQueues implements Queues {
     private Optional<Attachment> attached(String queue) {
         return database.layout
                 .child(queue)
-                .filter(child -> child.kind().equals(Kind.QUEUE.name()) && child.state() != Attachments.State.DETACHED)
+                .filter(child -> child.attachment().kind().equals(Kind.QUEUE.name())
+                        && child.state() != Attachments.State.DETACHED)
                 .map(Attachments.Stored::attachment);
     }
 

@@ -41,7 +41,8 @@ final class MemoryRetention implements Retention {
 
     private List<Attachment> queuesOf(int stream) {
         return database.layout.children().stream()
-                .filter(child -> child.kind().equals("QUEUE") && child.state() != Attachments.State.DETACHED)
+                .filter(child ->
+                        child.attachment().kind().equals("QUEUE") && child.state() != Attachments.State.DETACHED)
                 .map(Attachments.Stored::attachment)
                 .filter(queue -> queue.stream() == stream)
                 .toList();

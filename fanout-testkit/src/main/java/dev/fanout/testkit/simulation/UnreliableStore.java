@@ -281,8 +281,8 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
         Leases leases = store.leases();
         return new Leases() {
             @Override
-            public long join(String name, Set<String> children) {
-                return connection.write(() -> leases.join(name, children));
+            public long join(String name, Duration leaseLength, Set<String> children) {
+                return connection.write(() -> leases.join(name, leaseLength, children));
             }
 
             @Override

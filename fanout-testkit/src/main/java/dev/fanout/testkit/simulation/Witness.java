@@ -325,8 +325,8 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         }
 
         @Override
-        public long join(String name, Set<String> children) {
-            long node = leases.join(name, children);
+        public long join(String name, Duration leaseLength, Set<String> children) {
+            long node = leases.join(name, leaseLength, children);
             model.owners.beat(node, now.getAsLong());
             return node;
         }

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -22,8 +21,7 @@ import org.junit.jupiter.api.Test;
 class BypassTest {
 
     private static final StreamPartition AT = new StreamPartition(1, 0);
-    private static final Attachment SEARCH =
-            new Attachment(1, "search", 1, "e", false, Duration.ZERO, OptionalInt.empty());
+    private static final Attachment SEARCH = new Attachment(1, "search", "PLAIN", 1, "e", false, Duration.ZERO);
 
     private final Settings settings = Settings.defaults().slabRecords(4);
     private final ListedStore store = new ListedStore(new TestPlatform());

@@ -287,7 +287,7 @@ class CursorWorkerTest {
         Listener listener = new Listener();
         CursorWorker<Object> worker = new CursorWorker<>(
                 LEASE,
-                new Attachment(1, "search", 1, "e", false, delay),
+                new Attachment(1, "search", "PLAIN", 1, "e", false, delay),
                 AT,
                 new Sources<>(store.log(), store.cursors(), store.parked(), null, null, false),
                 new Drive<>(

@@ -38,7 +38,7 @@ class HandlerTest {
 
     private Reports reports() {
         return new Reports(
-                new Attachment(1, "search", 1, "e", false, Duration.ZERO),
+                new Attachment(1, "search", "PLAIN", 1, "e", false, Duration.ZERO),
                 0,
                 new Listener(),
                 new Waits(),

@@ -17,15 +17,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class OvertakingTest {
 
     private static final StreamPartition AT = new StreamPartition(1, 0);
-    private static final Attachment SEARCH =
-            new Attachment(1, "search", 1, "e", false, Duration.ZERO, OptionalInt.empty());
+    private static final Attachment SEARCH = new Attachment(1, "search", "PLAIN", 1, "e", false, Duration.ZERO);
     private static final Payload NOTHING = Payload.of("{}", new Jackson3Codec());
 
     private final TestPlatform platform = new TestPlatform();

@@ -5,6 +5,7 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,23 +26,26 @@ final class ListedLeases implements Leases {
     Runnable duringSurvey = () -> {};
 
     @Override
-    public long join(String name, Set<String> children) {
+    public long join(String name, Duration leaseLength, Set<String> children) {
         reach();
-        nodes.put(nextNode, new Node(nextNode, name, 0, children));
+        nodes.put(nextNode, new Node(nextNode, name, 0, leaseLength, children));
         return nextNode++;
     }
 
     @Override
     public boolean beat(long node) {
         reach();
-        return nodes.computeIfPresent(node, (no, was) -> new Node(no, was.name(), was.heartbeat() + 1, was.children()))
+        return nodes.computeIfPresent(
+                        node,
+                        (no, was) -> new Node(no, was.name(), was.heartbeat() + 1, was.leaseLength(), was.children()))
                 != null;
     }
 
     @Override
     public void knows(long node, Set<String> children) {
         reach();
-        nodes.computeIfPresent(node, (no, was) -> new Node(no, was.name(), was.heartbeat(), children));
+        nodes.computeIfPresent(
+                node, (no, was) -> new Node(no, was.name(), was.heartbeat(), was.leaseLength(), children));
     }
 
     @Override

@@ -13,7 +13,7 @@ class LivenessTest {
 
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
-    private final Liveness liveness = new Liveness(Duration.ofSeconds(10));
+    private final Liveness liveness = new Liveness();
 
     @Test
     void a_node_lives_for_a_lease_from_when_its_counter_was_seen_to_move() {
@@ -25,6 +25,15 @@ class LivenessTest {
         saw(11, node(1, 6));
         assertThat(liveness.isAlive(1, 20 * SECOND)).isTrue();
         assertThat(liveness.isAlive(1, 21 * SECOND)).isFalse();
+    }
+
+    @Test
+    void each_node_is_judged_by_its_own_lease() {
+        saw(0, node(1, 5), new Node(2, "patient", 5, Duration.ofSeconds(100), Set.of()));
+
+        assertThat(liveness.isAlive(2, 99 * SECOND)).isTrue();
+        assertThat(liveness.isAlive(2, 100 * SECOND)).isFalse();
+        assertThat(liveness.longDead(600 * SECOND)).containsExactly(1L);
     }
 
     @Test
@@ -73,6 +82,6 @@ class LivenessTest {
     }
 
     private static Node node(long no, long heartbeat) {
-        return new Node(no, "node-" + no, heartbeat, Set.of());
+        return new Node(no, "node-" + no, heartbeat, Duration.ofSeconds(10), Set.of());
     }
 }

@@ -209,7 +209,7 @@ class ReconcilerTest {
         ListedNode a = lanes("a");
         a.start();
         platform.pass(Duration.ofSeconds(3));
-        long other = leases.join("b", Set.of());
+        long other = leases.join("b", Duration.ofSeconds(10), Set.of());
         leases.take("lane/0", leases.token("lane/0"), other);
         a.events.clear();
 

@@ -148,7 +148,7 @@ class JanitorTest {
     }
 
     private static Attachment delayed(int no, Duration delay) {
-        return new Attachment(no, "child-" + no, 1, "e", false, delay);
+        return new Attachment(no, "child-" + no, "PLAIN", 1, "e", false, delay);
     }
 
     /** So many old records in one partition. */

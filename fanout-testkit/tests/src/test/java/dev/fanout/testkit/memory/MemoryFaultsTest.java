@@ -50,7 +50,7 @@ class MemoryFaultsTest {
     private final SteppingClock clock = SteppingClock.over(platform::nanoTime, NOW);
     private final MemoryDatabase database = MemoryDatabase.create(clock);
     private final MemoryStore store = database.connect(platform);
-    private final long node = store.leases().join("relay", Set.of());
+    private final long node = store.leases().join("relay", Duration.ofSeconds(10), Set.of());
     private final Lease lane = store.leases().take("lane/0", 0, node).orElseThrow();
     private final List<String> heard = new ArrayList<>();
 

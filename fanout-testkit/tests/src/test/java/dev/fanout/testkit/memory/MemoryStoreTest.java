@@ -249,7 +249,7 @@ class MemoryStoreTest {
 
     private Publication publish() {
         Lease lease = store.leases()
-                .take("lane/0", 0, store.leases().join("relay", Set.of()))
+                .take("lane/0", 0, store.leases().join("relay", Duration.ofSeconds(10), Set.of()))
                 .orElseThrow();
         return store.outbox()
                 .publish(new Request(lease, 0, Frontier.START, false, true, 100, 1_000, true, Map.of(), false));

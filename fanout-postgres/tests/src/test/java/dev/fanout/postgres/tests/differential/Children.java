@@ -31,7 +31,8 @@ final class Children {
     }
 
     private static String words(Attachment attachment, Book book) {
-        return attachment.child() + "@" + attachment.epoch() + " on " + book.stream(attachment.stream())
+        return attachment.child() + "@" + attachment.epoch() + " " + attachment.kind() + " on "
+                + book.stream(attachment.stream())
                 + (attachment.paused() ? " paused" : "") + " after " + attachment.delay()
                 + (attachment.target().isPresent()
                         ? " to " + book.stream(attachment.target().getAsInt())
@@ -101,8 +102,8 @@ final class Children {
         @Override
         public <T> String on(Side<T> side) {
             return side.store.attachments().all().stream()
-                    .map(stored -> "\n    " + words(stored.attachment(), side.book) + " " + stored.kind() + " "
-                            + stored.state() + (stored.needsRebuild() ? " needs a rebuild" : ""))
+                    .map(stored -> "\n    " + words(stored.attachment(), side.book) + " " + stored.state()
+                            + (stored.needsRebuild() ? " needs a rebuild" : ""))
                     .sorted()
                     .collect(Collectors.joining());
         }

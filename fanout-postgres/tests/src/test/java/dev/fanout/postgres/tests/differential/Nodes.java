@@ -4,6 +4,7 @@ package dev.fanout.postgres.tests.differential;
 import dev.fanout.postgres.tests.differential.Publications.Held;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -23,7 +24,7 @@ final class Nodes {
 
         @Override
         public <T> String on(Side<T> side) {
-            side.book.joined(side.store.leases().join("node", children));
+            side.book.joined(side.store.leases().join("node", Duration.ofSeconds(10 + children.size()), children));
             return "joined";
         }
     }
@@ -131,8 +132,8 @@ final class Nodes {
         private static String nodes(Leases.Survey survey, Book book) {
             return survey.nodes().stream()
                     .sorted(Comparator.comparingLong(Leases.Node::no))
-                    .map(node -> "\n    " + book.nodeName(node.no()) + " " + node.heartbeat() + " "
-                            + new TreeSet<>(node.children()))
+                    .map(node -> "\n    " + book.nodeName(node.no()) + " " + node.heartbeat() + " " + node.leaseLength()
+                            + " " + new TreeSet<>(node.children()))
                     .collect(Collectors.joining());
         }
 

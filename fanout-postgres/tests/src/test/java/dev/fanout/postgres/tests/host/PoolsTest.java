@@ -10,6 +10,7 @@ import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -68,7 +69,7 @@ class PoolsTest {
             pool.setAutoCommit(false);
             try (Shop shop = Shop.on(pool)) {
                 shop.store().appends().inTransaction(tx -> shop.append(tx, "a", "asset.created"));
-                long node = shop.store().leases().join("node", Set.of());
+                long node = shop.store().leases().join("node", Duration.ofSeconds(10), Set.of());
 
                 assertThat(database.number("select count(*) from fanout.stream"))
                         .isEqualTo(1);

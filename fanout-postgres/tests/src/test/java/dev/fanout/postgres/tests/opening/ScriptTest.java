@@ -12,6 +12,7 @@ import dev.fanout.postgres.tests.kit.Shop;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.Set;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
@@ -97,7 +98,7 @@ class ScriptTest {
     @Test
     void a_runner_does_all_that_a_runner_does() {
         try (Shop worker = shop("dba_worker")) {
-            long node = worker.store().leases().join("worker", Set.of());
+            long node = worker.store().leases().join("worker", Duration.ofSeconds(10), Set.of());
             assertThat(worker.store().leases().beat(node)).isTrue();
             assertThat(worker.store().leases().take("lane/0", 0, node)).isPresent();
             assertThat(worker.store().outbox().waiting(0)).isZero();

@@ -276,7 +276,7 @@ class FenceTest {
 
     /** Takes a resource for a new node, whoever had it. */
     private Lease take(String resource) {
-        long node = fenced.leases().join("node", Set.of("search"));
+        long node = fenced.leases().join("node", Duration.ofSeconds(10), Set.of("search"));
         long seen = fenced.leases().survey().leases().stream()
                 .filter(held -> held.resource().equals(resource))
                 .mapToLong(Held::token)

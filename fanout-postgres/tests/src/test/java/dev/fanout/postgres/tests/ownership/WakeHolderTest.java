@@ -65,7 +65,7 @@ class WakeHolderTest {
 
     @Test
     void the_session_of_a_node_whose_counter_stands_still_is_ended() {
-        listens(3);
+        listens(Engines.BRISK.leaseLength());
         engine.start();
         Awaitility.await().atMost(Engines.PATIENCE).until(() -> isOver(holder));
         Engines.append(engine, "x");
@@ -80,12 +80,19 @@ class WakeHolderTest {
 
     @Test
     void the_session_of_a_node_that_lives_is_left_alone_and_the_relay_stays_awake() {
-        listens(3);
+        listens(Engines.BRISK.leaseLength());
         engine.start();
         Awaitility.await().atMost(Engines.PATIENCE).during(LONG).until(() -> beats() == 1 && !isOver(holder));
         Engines.append(engine, "x");
         diary.awaitLine("x", 2);
         assertThat(isOver(holder)).isFalse();
+    }
+
+    @Test
+    void so_is_the_session_of_a_node_whose_own_lease_is_not_over() {
+        listens(Duration.ofHours(1));
+        engine.start();
+        Awaitility.await().atMost(Engines.PATIENCE).during(LONG).until(() -> !isOver(holder));
     }
 
     @Test
@@ -98,11 +105,11 @@ class WakeHolderTest {
     }
 
     /** Another node, whose listener the holder is. */
-    private void listens(long heartbeat) {
+    private void listens(Duration lease) {
         database.execute("""
-                insert into fanout.node (name, heartbeat, children, listener_pid, listener_start)
-                select 'other', %d, '{}', a.pid, a.backend_start from pg_stat_activity a
-                  join pg_locks l on l.pid = a.pid and l.locktype = 'advisory' and l.mode = 'ExclusiveLock'""".formatted(heartbeat));
+                insert into fanout.node (name, lease_length, children, listener_pid, listener_start)
+                select 'other', interval '%s', '{}', a.pid, a.backend_start from pg_stat_activity a
+                  join pg_locks l on l.pid = a.pid and l.locktype = 'advisory' and l.mode = 'ExclusiveLock'""".formatted(lease));
     }
 
     private int beats() {

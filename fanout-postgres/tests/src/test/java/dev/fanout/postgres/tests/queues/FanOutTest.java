@@ -27,6 +27,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -272,7 +273,7 @@ class FanOutTest {
         try (PostgresStore store = PostgresStore.of(pool)) {
             store.open(new Declaration(List.of(), List.of(), Shop.CODEC, Settings.defaults()));
             Lease lease = store.leases()
-                    .take("retention-of-the-test", 0, store.leases().join("janitor", Set.of()))
+                    .take("retention-of-the-test", 0, store.leases().join("janitor", Duration.ofSeconds(10), Set.of()))
                     .orElseThrow();
             StreamPartition at =
                     store.leases().survey().heads().keySet().iterator().next();

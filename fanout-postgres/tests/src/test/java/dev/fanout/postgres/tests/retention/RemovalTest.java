@@ -305,7 +305,7 @@ class RemovalTest {
     /** A resource of its own, so that the engine's own janitor is not in the way. */
     private static Lease steal(PostgresStore store) {
         store.open(new Declaration(List.of(), List.of(), Shop.CODEC, Settings.defaults()));
-        long node = store.leases().join("janitor", Set.of());
+        long node = store.leases().join("janitor", Duration.ofSeconds(10), Set.of());
         return store.leases().take("retention-of-the-test", 0, node).orElseThrow();
     }
 

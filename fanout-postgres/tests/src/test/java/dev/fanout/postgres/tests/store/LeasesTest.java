@@ -123,7 +123,7 @@ class LeasesTest {
 
     @Test
     void a_heartbeat_needs_no_connection_of_the_pool_and_outlives_its_own() throws Exception {
-        long node = parts.leases.join("busy", Set.of());
+        long node = parts.leases.join("busy", Duration.ofSeconds(10), Set.of());
         try (Connection one = pool.getConnection();
                 Connection two = pool.getConnection()) {
             assertThat(parts.leases.beat(node)).isTrue();
@@ -164,7 +164,13 @@ class LeasesTest {
         assertThatThrownBy(() -> parts.cursors.advance(step(stale, from, from + 1, Map.of(77L, 1L), Map.of())))
                 .isInstanceOf(FencedException.class);
         var past = new dev.fanout.spi.Layout.Attachment(
-                parts.child().no(), "search", parts.stream(), "00000000000000bb", false, Duration.ZERO);
+                parts.child().no(),
+                "search",
+                parts.child().kind(),
+                parts.stream(),
+                "00000000000000bb",
+                false,
+                Duration.ZERO);
         Cursors.Cursor stands = parts.cursors.cursor(parts.child(), 0);
         assertThatThrownBy(() -> parts.cursors.advance(new Cursors.Advance(
                         lease,

@@ -104,7 +104,7 @@ class ListenerLossTest {
             parts.wakes.listen(new Heard());
             assertThat(parts.wakes.hold(0)).isFalse();
             assertThat(parts.wakes.letGo(0)).isEmpty();
-            assertThat(parts.leases.beat(parts.leases.join("n", java.util.Set.of())))
+            assertThat(parts.leases.beat(parts.leases.join("n", Duration.ofSeconds(10), java.util.Set.of())))
                     .isTrue();
         }
     }

@@ -112,7 +112,7 @@ final class Parts implements AutoCloseable {
 
     /** Takes a resource for a new node, whoever had it. */
     Lease lease(String resource) {
-        long node = leases.join("node", Set.of("search"));
+        long node = leases.join("node", Duration.ofSeconds(10), Set.of("search"));
         long seen = leases.survey().leases().stream()
                 .filter(held -> held.resource().equals(resource))
                 .mapToLong(held -> held.token())

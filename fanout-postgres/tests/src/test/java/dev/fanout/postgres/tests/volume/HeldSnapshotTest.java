@@ -68,7 +68,7 @@ class HeldSnapshotTest {
                     Shop.CODEC,
                     Settings.defaults()));
             hold(held);
-            long node = store.leases().join("node", Set.of("search"));
+            long node = store.leases().join("node", Duration.ofSeconds(10), Set.of("search"));
             Lease lease = store.leases().take("child/search/0", 0, node).orElseThrow();
             Layout.Attachment child = layout.attachment("search").orElseThrow();
 
