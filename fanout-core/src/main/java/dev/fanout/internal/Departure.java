@@ -50,7 +50,7 @@ record Departure(
      */
     private void handOverChildren(long deadline) {
         Future<?> calls = reconciler.stopChildren();
-        if (!calls.isDone() && deadline - platform.nanoTime() > 0) {
+        if (!calls.isDone()) {
             membership.withdraw();
             heartbeat.signal();
             await(calls, deadline);

@@ -266,8 +266,10 @@ public final class Engine<T> {
         // nobody makes one any more
         LocalNode<T> node = running;
         Future<Void> opener = opening.stop();
-        boolean inTime = consumers.stop(deadline);
-        inTime &= node == null || node.stop(deadline);
+        // MUST NOT wait for them first: the node would take new work meanwhile, and have no time left to hand over
+        consumers.end();
+        boolean inTime = node == null || node.stop(deadline);
+        inTime &= consumers.stop(deadline);
         long left = Math.max(deadline - platform.nanoTime(), PARTING.toNanos());
         inTime &= platform.shutdown(inTime ? Duration.ofNanos(left) : Duration.ZERO);
         inTime &= opener.isDone();

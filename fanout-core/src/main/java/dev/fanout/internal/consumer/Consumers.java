@@ -99,6 +99,15 @@ public final class Consumers {
         return consumer;
     }
 
+    /** Asks all consumers to take no more items, and does not wait for those that they have. */
+    public void end() {
+        ends();
+    }
+
+    private List<CompletableFuture<Boolean>> ends() {
+        return running.stream().map(Running::end).toList();
+    }
+
     /**
      * Stops all consumers.
      *
@@ -106,10 +115,8 @@ public final class Consumers {
      * @return whether everything was settled in time
      */
     public boolean stop(long deadline) {
-        List<CompletableFuture<Boolean>> ends =
-                running.stream().map(Running::end).toList();
         boolean inTime = true;
-        for (CompletableFuture<Boolean> end : ends) {
+        for (CompletableFuture<Boolean> end : ends()) {
             inTime &= platform.await(end, Math.max(0, deadline - platform.nanoTime()));
         }
         running.forEach(Running::quit);

@@ -5,17 +5,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Append;
+import dev.fanout.ConsumerSpec;
 import dev.fanout.Fanout;
+import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.Settings;
 import dev.fanout.testkit.memory.MemoryTransaction;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node is closed while one call of one child goes on. */
+/** A node is closed while one call of one child, or of a consumer, goes on. */
 @Timeout(120)
 class SlowCloseTest extends ThreadedScene {
 
@@ -58,11 +64,78 @@ class SlowCloseTest extends ThreadedScene {
         assertThat(slow.count()).isEqualTo(2 * ENTITIES);
     }
 
+    @Test
+    void nothing_that_the_node_owns_waits_for_a_consumer() throws Exception {
+        Fanout<MemoryTransaction> going =
+                started(builder -> builder.child("lines", c -> c.of("assets").queue()));
+        going.queue("lines").register(InstanceSpec.of("all"));
+        going.queue("lines").consume(ConsumerSpec.of(item -> hold()));
+        FutureTask<Boolean> closed = new FutureTask<>(() -> going.close(LONG.multipliedBy(2)));
+        try {
+            changeAll(going, "held");
+            assertThat(inCall.await(LONG.toSeconds(), TimeUnit.SECONDS)).isTrue();
+
+            new Thread(closed, "closing").start();
+
+            await().atMost(LONG)
+                    .until(() -> database.connect().leases().survey().nodes().isEmpty());
+            assertThat(closed).isNotDone();
+        } finally {
+            release.countDown();
+        }
+        assertThat(closed.get()).isTrue();
+    }
+
+    @Test
+    void a_node_with_no_time_to_wait_for_that_call_says_all_the_same_that_it_runs_no_child() throws Exception {
+        Fanout<MemoryTransaction> going = node(true, new Heard());
+        try {
+            changeAll(going, "held");
+            assertThat(inCall.await(LONG.toSeconds(), TimeUnit.SECONDS)).isTrue();
+
+            assertThat(going.close(Duration.ofSeconds(1))).isFalse();
+
+            assertThat(database.connect().leases().survey().nodes())
+                    .singleElement()
+                    .satisfies(left -> assertThat(left.children()).isEmpty());
+        } finally {
+            release.countDown();
+        }
+    }
+
+    @Test
+    void the_only_node_wakes_nobody_for_the_children_that_it_is_leaving() throws Exception {
+        Heard heard = new Heard();
+        Duration lease = Duration.ofMillis(600);
+        Settings brisk = Settings.defaults()
+                .heartbeatInterval(lease.dividedBy(6))
+                .leaseLength(lease)
+                .reconcileInterval(lease.dividedBy(6));
+        Fanout<MemoryTransaction> going =
+                started(builder -> builder.child("slow", c -> c.of("assets").projection(event -> hold()))
+                        .settings(brisk)
+                        .listener(heard));
+        try {
+            changeAll(going, "held");
+            assertThat(inCall.await(LONG.toSeconds(), TimeUnit.SECONDS)).isTrue();
+
+            assertThat(going.close(lease.multipliedBy(5))).isFalse();
+        } finally {
+            release.countDown();
+        }
+        assertThat(heard.news).noneMatch(news -> news.startsWith("unowned"));
+    }
+
+    private Outcome hold() throws InterruptedException {
+        inCall.countDown();
+        release.await();
+        return Outcome.applied();
+    }
+
     private Fanout<MemoryTransaction> node(boolean holds, Heard heard) {
         Projection projection = event -> {
             if (holds) {
-                inCall.countDown();
-                release.await();
+                hold();
             }
             return slow.apply(event);
         };
