@@ -21,7 +21,7 @@ final class Cluster {
     Cluster(World world, UnaryOperator<Store<MemoryTransaction>> change) {
         this.world = world;
         this.change = change;
-        this.api = new Node(world, "api", all(), change);
+        this.api = new Node(world, "api", world.options().lease(), all(), change);
     }
 
     /** All children that the run has. */
@@ -36,7 +36,8 @@ final class Cluster {
     }
 
     void start(List<Child> children) {
-        Node node = new Node(world, "node-" + ++made, children, change);
+        made++;
+        Node node = new Node(world, "node-" + made, world.options().leaseOf(made), children, change);
         nodes.add(node);
         node.fanout().start();
     }

@@ -52,12 +52,12 @@ final class Model {
     private final StepRules steps;
     private final Map<Integer, Attached> attached = new TreeMap<>();
 
-    Model(Verdict verdict, Duration lease, Clock clock, Trace trace, MemoryDatabase database) {
+    Model(Verdict verdict, Clock clock, Trace trace, MemoryDatabase database) {
         this.verdict = verdict;
         this.clock = clock;
         this.trace = trace;
         this.published = new Published(verdict);
-        this.owners = new Owners(verdict, lease);
+        this.owners = new Owners(verdict);
         this.awaited = new Awaited(verdict);
         this.effects = new Effects(database, verdict);
         this.deliveries = new DeliveryRules(verdict, owners, clock);

@@ -28,7 +28,12 @@ final class Node {
     private final Fanout<MemoryTransaction> fanout;
     private boolean closing;
 
-    Node(World world, String name, List<Child> children, UnaryOperator<Store<MemoryTransaction>> change) {
+    Node(
+            World world,
+            String name,
+            Duration lease,
+            List<Child> children,
+            UnaryOperator<Store<MemoryTransaction>> change) {
         this.world = world;
         this.children = children;
         this.process = world.newProcess(name);
@@ -40,7 +45,7 @@ final class Node {
                         new UnreliableStore(witness, connection, wakes, world.lines()))
                 .nodeName(name)
                 .codec(new Numbers())
-                .settings(settings());
+                .settings(settings(lease));
         declare(builder);
         this.fanout = builder.build();
     }
@@ -81,15 +86,16 @@ final class Node {
         return child.concurrency() > 1 ? spec.concurrency(child.concurrency()) : spec;
     }
 
-    private Settings settings() {
+    private Settings settings(Duration lease) {
         Options options = world.options();
         boolean forgetful = options.has(Fault.RETENTION);
         return Settings.defaults()
                 .retentionFloor(Duration.ofSeconds(1))
                 .reconcileInterval(forgetful ? Duration.ofMillis(100) : Duration.ofSeconds(1))
                 .pollInterval(options.patient() ? Duration.ofHours(1) : Duration.ofSeconds(1))
-                .heartbeatInterval(options.lease().dividedBy(4))
-                .leaseLength(options.lease())
+                .leaseLength(Duration.ofDays(1)) // or a slow heartbeat is refused
+                .heartbeatInterval(lease.dividedBy(4))
+                .leaseLength(lease)
                 .slabRecords(options.slab())
                 .awakeFor(Duration.ofMillis(10))
                 .wakeMode(options.wakeMode())

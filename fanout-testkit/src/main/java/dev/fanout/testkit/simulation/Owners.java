@@ -16,15 +16,19 @@ final class Owners {
     private static final long NOBODY = -1;
 
     private final Verdict verdict;
-    private final long leaseNanos;
     private final Map<String, Holder> holders = new HashMap<>();
     private final Map<Long, List<Long>> beats = new HashMap<>();
+    private final Map<Long, Long> leaseNanos = new HashMap<>();
 
     private record Holder(long token, long node, long times) {}
 
-    Owners(Verdict verdict, Duration lease) {
+    Owners(Verdict verdict) {
         this.verdict = verdict;
-        this.leaseNanos = lease.toNanos();
+    }
+
+    void joined(long node, Duration lease, long now) {
+        leaseNanos.put(node, lease.toNanos());
+        beat(node, now);
     }
 
     void beat(long node, long now) {
@@ -49,7 +53,8 @@ final class Owners {
 
     /** A beat of the very moment may have come after the look. */
     private boolean isAlive(long node, long at) {
-        return beats.getOrDefault(node, List.of()).stream().anyMatch(beat -> beat < at && at - beat < leaseNanos);
+        long lease = leaseNanos.getOrDefault(node, 0L);
+        return beats.getOrDefault(node, List.of()).stream().anyMatch(beat -> beat < at && at - beat < lease);
     }
 
     void released(Lease lease) {

@@ -12,5 +12,7 @@ public enum Use {
     /** Who has written something waits until a child has it, in any process. */
     WAITS,
     /** A child keeps totals across entities. */
-    TOTALS
+    TOTALS,
+    /** Nodes do not agree on the length of a lease: that of every second one is five times as long. */
+    LEASES
 }

@@ -327,7 +327,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         @Override
         public long join(String name, Duration leaseLength, Set<String> children) {
             long node = leases.join(name, leaseLength, children);
-            model.owners.beat(node, now.getAsLong());
+            model.owners.joined(node, leaseLength, now.getAsLong());
             return node;
         }
 

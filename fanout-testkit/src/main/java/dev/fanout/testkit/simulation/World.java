@@ -54,7 +54,7 @@ final class World implements Verdict {
         this.random = new Random(options.seed());
         this.clock = new Clock(this::now);
         this.database = MemoryDatabase.create(clock);
-        this.model = new Model(this, options.lease(), clock, trace, database);
+        this.model = new Model(this, clock, trace, database);
         this.lines = new LineRules(this, model, clock);
     }
 

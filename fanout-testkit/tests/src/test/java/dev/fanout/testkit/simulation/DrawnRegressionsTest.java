@@ -15,6 +15,11 @@ class DrawnRegressionsTest {
     }
 
     @Test
+    void a_rebuild_ends_when_its_child_is_detached() {
+        Simulation.seeded(277).run();
+    }
+
+    @Test
     void who_waits_rests_while_the_database_is_away() {
         Simulation.seeded(95).run();
     }

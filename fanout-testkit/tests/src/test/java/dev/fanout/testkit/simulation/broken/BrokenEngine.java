@@ -152,6 +152,13 @@ enum BrokenEngine {
             "boolean goesOn = read.more() && !isLeftToCursor(last, read);",
             "boolean goesOn = read.more();"),
 
+    JUDGED_BY_ANOTHER_LEASE(
+            4,
+            "every node is judged by the default lease, and not by its own",
+            "dev.fanout.internal.node.Liveness",
+            "node.leaseLength().toNanos()",
+            "dev.fanout.Settings.defaults().leaseLength().toNanos()"),
+
     FENCED_BY_THE_TOKEN_ALONE(
             6539,
             "the fence compares tokens and not nodes",
