@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Generations;
 import dev.fanout.InstanceSpec;
+import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Queues;
 import java.util.ArrayList;
@@ -60,9 +61,9 @@ final class Abilities {
         roster.all().stream()
                 .filter(child -> Copy.projectionOf(child) instanceof Generations && names.contains(child.name()))
                 .forEach(child -> names.add(toFill(child.name(), 1)));
-        for (String queue : queues()) {
-            functions.forEach(function -> names.add(ability(queue, function)));
-        }
+        queues().stream()
+                .filter(queue -> !replaced.contains(queue))
+                .forEach(queue -> functions.forEach(function -> names.add(ability(queue, function))));
         return Set.copyOf(names);
     }
 
@@ -72,6 +73,12 @@ final class Abilities {
      */
     static String toFill(String child, int generation) {
         return generation == 0 ? child : child + "@";
+    }
+
+    /** What a node must be able to run for an attachment. A queue or a stream has no copies, whatever had its name before. */
+    static String toRun(Attachment child) {
+        Kind kind = Kind.valueOf(child.kind());
+        return toFill(child.declared(), kind == Kind.QUEUE || kind == Kind.STREAM ? 0 : child.generation());
     }
 
     private Set<String> queues() {

@@ -196,7 +196,7 @@ public final class Awaiting<T> {
         private Optional<Applied> ask(Layout layout) {
             Question known = question;
             if (known == null) {
-                Way way = Way.to(child, engine.parts(), engine.roster(), Optional.of(layout));
+                Way way = Way.to(child, engine.parts(), engine.roster(), layout);
                 if (!mayCome(way, layout)) {
                     return Optional.of(Applied.FILTERED);
                 }

@@ -4,8 +4,11 @@ package dev.fanout.internal;
 import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
 import dev.fanout.spi.Declaration;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import java.util.List;
+import java.util.Objects;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /** What a process declares, as a store takes it. */
@@ -30,6 +33,21 @@ final class Declarations {
                 filter(child),
                 child.isFromBeginning(),
                 epoch(platform));
+    }
+
+    /**
+     * Whether a child is attached as it is declared: another process may have attached it anew as something else. MUST compare what
+     * opening a store does: the code of another kind of child would move the cursor, and its events be missed.
+     */
+    static boolean fits(ChildSpec<?> child, Layout.Attachment attachment, Layout layout) {
+        OptionalInt target = attachment.target();
+        return attachment.kind().equals(String.valueOf(child.kind()))
+                && nameOf(attachment.stream(), layout).equals(child.stream())
+                && Objects.equals(target.isPresent() ? nameOf(target.getAsInt(), layout) : null, child.target());
+    }
+
+    private static String nameOf(int stream, Layout layout) {
+        return layout.stream(stream).map(Layout.Stream::name).orElse("");
     }
 
     /** As JSON: the words, the name of the function, or a list of both. */

@@ -27,6 +27,8 @@ import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Wakes;
+import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -75,6 +77,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private volatile boolean cleans;
     private volatile boolean othersAlive = true;
     private volatile boolean listening;
+    private Duration longestLease = Duration.ZERO;
 
     LocalNode(
             Store<T> store,
@@ -220,7 +223,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         }
         return resources
                 .rebuild(lease.resource())
-                .map(rebuild -> new Activity(platform, rebuilds.worker(lease, rebuild, reconciler, layout()), outages))
+                .map(rebuild -> new Activity(
+                        platform, rebuilds.worker(lease, rebuild, reconciler, layout(), longestLease), outages))
                 .orElseGet(() -> resources.isLane(lease.resource()) ? beginRelay(lease) : beginCursor(lease));
     }
 
@@ -309,6 +313,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     @Override
     public void saw(Survey survey, List<Node> alive) {
         othersAlive = alive.size() > 1;
+        longestLease = alive.stream()
+                .map(Node::leaseLength)
+                .max(Comparator.naturalOrder())
+                .orElse(longestLease);
         if (lives.saw(survey.incarnation())) {
             // MUST be before anything begins: at a place that the log gives anew, memory has what was there in the life
             // before

@@ -24,6 +24,7 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -119,13 +120,15 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
     }
 
     /** What takes a rebuild from state to state. */
-    Worker worker(Lease lease, Resources.Rebuild<T> rebuild, Ownership ownership, Layout layout) {
+    Worker worker(
+            Lease lease, Resources.Rebuild<T> rebuild, Ownership ownership, Layout layout, Duration longestLease) {
         return new RebuildWorker(
                 lease,
                 rebuild.rebuild(),
                 store.history(),
                 new Derived(rebuild.spec(), rebuild.rebuild(), layout),
                 parts.settings(),
+                longestLease,
                 store.platform(),
                 parts.listener(),
                 ownership);

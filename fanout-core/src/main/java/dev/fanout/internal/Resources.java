@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -56,7 +55,7 @@ final class Resources<T> {
             List<Attachment> attached = layout.attachments().stream()
                     .filter(attachment -> attachment.declared().equals(spec.name()))
                     .toList();
-            if (!attached.stream().allMatch(attachment -> fits(spec, attachment))) {
+            if (!attached.stream().allMatch(attachment -> Declarations.fits(spec, attachment, layout))) {
                 replaced.add(spec.name());
                 continue;
             }
@@ -65,18 +64,6 @@ final class Resources<T> {
                     .filter(rebuild -> rebuild.child().equals(spec.name()))
                     .forEach(rebuild -> add(new Rebuild<>(spec, rebuild)));
         }
-    }
-
-    /** MUST ask all that opening a store does: the code of another kind of child would move the cursor, and its events be missed. */
-    private boolean fits(ChildSpec<T> spec, Attachment attachment) {
-        OptionalInt target = attachment.target();
-        return attachment.kind().equals(String.valueOf(spec.kind()))
-                && nameOf(attachment.stream()).equals(spec.stream())
-                && Objects.equals(target.isPresent() ? nameOf(target.getAsInt()) : null, spec.target());
-    }
-
-    private String nameOf(int stream) {
-        return layout.stream(stream).map(Layout.Stream::name).orElse("");
     }
 
     private void add(Rebuild<T> rebuild) {
@@ -93,7 +80,7 @@ final class Resources<T> {
             Child<T> child = new Child<>(spec, attachment, new StreamPartition(stream.no(), partition), incarnation);
             children.put(resource, child);
             if (!attachment.paused()) {
-                all.put(resource, new Job(Abilities.toFill(spec.name(), attachment.generation()), child));
+                all.put(resource, new Job(Abilities.toRun(attachment), child));
             }
         }
     }

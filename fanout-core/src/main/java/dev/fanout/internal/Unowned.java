@@ -53,7 +53,7 @@ final class Unowned {
     }
 
     private static boolean isUnowned(Layout.Attachment child, List<Node> alive) {
-        String needed = Abilities.toFill(child.declared(), child.generation());
+        String needed = Abilities.toRun(child);
         return alive.stream().noneMatch(node -> node.children().contains(needed));
     }
 }

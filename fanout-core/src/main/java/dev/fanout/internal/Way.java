@@ -22,48 +22,51 @@ record Way(String root, List<Link> links) {
      *
      * @param child its name
      * @param passing what it lets through; everything where only other processes know what that is
+     * @param isKnown whether this process declares it, and not otherwise than it is attached
      */
-    record Link(String child, Passing passing) {}
+    record Link(String child, Passing passing, boolean isKnown) {}
 
-    static <T> Way to(ChildSpec<T> child, Parts<T> parts, Roster<T> roster, Optional<Layout> layout) {
+    /** MUST go by what is attached where that differs from what is declared here: that way may begin at another stream. */
+    static <T> Way to(ChildSpec<T> child, Parts<T> parts, Roster<T> roster, Layout layout) {
         List<Link> links = new ArrayList<>();
-        links.add(new Link(child.name(), parts.passing(child)));
+        Optional<ChildSpec<T>> declared = Optional.of(child);
+        Optional<Layout.Attachment> stored = layout.attachment(child.name());
         String stream = String.valueOf(child.stream());
-        int longest = roster.all().size()
-                + layout.map(Layout::attachments).map(List::size).orElse(0);
-        for (int i = 0; i < longest; i++) {
-            String at = stream;
-            Optional<ChildSpec<T>> declared = roster.all().stream()
-                    .filter(spec -> at.equals(spec.target()))
-                    .findFirst();
-            Optional<Layout.Attachment> stored =
-                    layout.flatMap(known -> known.stream(at).flatMap(known::feeding));
-            if (declared.isPresent()) {
-                links.add(new Link(declared.get().name(), parts.passing(declared.get())));
+        int longest = roster.all().size() + layout.attachments().size();
+        while (links.size() <= longest) {
+            if (declared.isPresent() && (stored.isEmpty() || Declarations.fits(declared.get(), stored.get(), layout))) {
+                links.add(new Link(declared.get().name(), parts.passing(declared.get()), true));
                 stream = String.valueOf(declared.get().stream());
             } else if (stored.isPresent()) {
-                links.add(new Link(stored.get().child(), Passing.ALL));
-                stream = layout.flatMap(known -> known.stream(stored.get().stream()))
+                links.add(new Link(stored.get().child(), Passing.ALL, false));
+                stream = layout.stream(stored.get().stream())
                         .map(Layout.Stream::name)
                         .orElse(stream);
             } else {
                 break;
             }
+            String at = stream;
+            stored = layout.stream(at).flatMap(layout::feeding);
+            declared = stored.isPresent()
+                    ? roster.find(stored.get().child())
+                    : roster.all().stream()
+                            .filter(spec -> at.equals(spec.target()))
+                            .findFirst();
         }
         return new Way(stream, List.copyOf(links));
     }
 
     /** The way to a child with all its filters: where only others know one, this process can't tell what the child would have got. */
     static <T> Way whole(ChildSpec<T> child, Parts<T> parts, Roster<T> roster, Layout layout) {
-        Way way = to(child, parts, roster, Optional.of(layout));
+        Way way = to(child, parts, roster, layout);
         List<String> unknown = way.links().stream()
+                .filter(link -> !link.isKnown())
                 .map(Link::child)
-                .filter(link -> roster.find(link).isEmpty())
                 .toList();
         if (!unknown.isEmpty()) {
             throw new StartRefusedException(
                     "child '" + child.name() + "' can't be rebuilt by this process: its events come by " + unknown
-                            + ", whose filters only other processes know; declare them here, too");
+                            + ", whose filters only other processes know; declare them here, too, as they are attached");
         }
         return way;
     }

@@ -42,6 +42,7 @@ public final class RebuildWorker implements Worker {
     private final History history;
     private final Derived store;
     private final Settings settings;
+    private final Duration longestLease;
     private final Platform platform;
     private final FanoutListener listener;
     private final Ownership ownership;
@@ -98,6 +99,7 @@ public final class RebuildWorker implements Worker {
      * @param history where it is kept
      * @param store the child's derived store
      * @param settings the numbers
+     * @param longestLease the longest that a live node has: so long one may go on without having seen that copies changed places
      * @param platform the clock
      * @param listener hears of its progress
      * @param ownership whether the lease may still be used
@@ -108,6 +110,7 @@ public final class RebuildWorker implements Worker {
             History history,
             Derived store,
             Settings settings,
+            Duration longestLease,
             Platform platform,
             FanoutListener listener,
             Ownership ownership) {
@@ -116,6 +119,7 @@ public final class RebuildWorker implements Worker {
         this.history = history;
         this.store = store;
         this.settings = settings;
+        this.longestLease = longestLease;
         this.platform = platform;
         this.listener = listener;
         this.ownership = ownership;
@@ -194,7 +198,7 @@ public final class RebuildWorker implements Worker {
             case DROPPING -> {
                 if (!waited) {
                     waited = true;
-                    return Next.after(settings.leaseLength());
+                    return Next.after(longestLease);
                 }
                 drop();
             }

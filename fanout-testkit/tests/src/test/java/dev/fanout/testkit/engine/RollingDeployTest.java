@@ -2,15 +2,27 @@
 package dev.fanout.testkit.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Append;
+import dev.fanout.Appended;
+import dev.fanout.Applied;
 import dev.fanout.ChildSpec;
+import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.Generations;
+import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.Rebuilds;
 import dev.fanout.Settings;
+import dev.fanout.StartRefusedException;
+import dev.fanout.spi.Leases;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.spi.VirtualPlatform;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -39,6 +51,7 @@ class RollingDeployTest {
                     .stream("orders", s -> s.entities("order").partitions(16))
                     .stream("north", s -> s)
                     .stream("south", s -> s)
+                    .instanceFilter("picky", config -> event -> true)
                     .settings(settings)
                     .listener(heard)
                     .build();
@@ -67,6 +80,10 @@ class RollingDeployTest {
                 fanout.inTransaction(tx -> fanout.append(tx, append));
             }
             time.pass(MOMENT);
+        }
+
+        List<Leases.Node> nodes() {
+            return database.connect(platform).leases().survey().nodes();
         }
 
         List<String> hears(String what) {
@@ -101,8 +118,8 @@ class RollingDeployTest {
         Node other = node().plain();
 
         other.platform.stop();
-        time.pass(Settings.defaults().leaseLength().plusSeconds(2));
         patient.appends("asset");
+        time.pass(Settings.defaults().leaseLength().plusSeconds(2).minus(MOMENT));
 
         assertThat(patient.got.count()).isEqualTo(EVENTS);
     }
@@ -152,5 +169,86 @@ class RollingDeployTest {
         old.appends("asset");
 
         assertThat(old.got.count()).isEqualTo(EVENTS);
+    }
+
+    @Test
+    void a_queue_that_is_left_to_others_lends_them_no_functions() {
+        node().attaches(child("assets").queue());
+        Node next = node().replacesIt(child("orders").projection(new Deliveries()));
+
+        assertThat(next.nodes()).flatMap(Leases.Node::children).containsExactly("c");
+    }
+
+    @Test
+    void a_node_neither_rebuilds_below_a_parent_that_has_become_another_nor_says_that_its_events_never_come()
+            throws Exception {
+        Node old = node();
+        old.attaches(child("assets").stream("north")).attaches(leaf(old.got));
+        node().replacesIt(child("orders").stream("north"));
+
+        Appended order = old.fanout.inTransaction(
+                tx -> old.fanout.append(tx, Append.to("order", "o").event("placed", null)));
+
+        assertThat(old.fanout.awaitApplied("leaf", order, MOMENT)).isEqualTo(Applied.APPLIED);
+        assertThatThrownBy(() -> old.fanout.rebuilds().start("leaf", Rebuilds.Option.SIDE_EFFECTS))
+                .isInstanceOf(StartRefusedException.class)
+                .hasMessageContaining("[c]");
+    }
+
+    @Test
+    void an_old_copy_is_dropped_when_the_longest_lease_has_passed() {
+        Copies copies = new Copies();
+        Node hasty = node().attaches(child("assets").projection(copies));
+        new Node(PATIENT);
+
+        hasty.fanout.rebuilds().start("c", Rebuilds.Option.BESIDE);
+
+        time.pass(PATIENT.leaseLength());
+        assertThat(copies.dropped).isEmpty();
+        time.pass(PATIENT.leaseLength());
+        assertThat(copies.dropped).containsExactly(0);
+    }
+
+    @Test
+    void a_queue_runs_under_the_name_of_a_projection_that_was_rebuilt_beside() throws Exception {
+        Node node = node().attaches(child("assets").projection(new Copies()));
+        node.fanout.rebuilds().start("c", Rebuilds.Option.BESIDE);
+        time.pass(Duration.ofMinutes(1));
+
+        node.replacesIt(child("assets").queue());
+        node.fanout.queue("c").register(InstanceSpec.of("all"));
+        node.appends("asset");
+
+        assertThat(node.fanout.status().isDrained()).isTrue();
+    }
+
+    private static ChildSpec<MemoryTransaction> leaf(Deliveries got) {
+        return ChildSpec.<MemoryTransaction>named("leaf").of("north").projection(got);
+    }
+
+    private static final class Copies implements Projection, Generations<Projection> {
+
+        final List<Integer> dropped = new ArrayList<>();
+
+        @Override
+        public Outcome apply(Event event) {
+            return Outcome.applied();
+        }
+
+        @Override
+        public Projection open(int generation) {
+            return this;
+        }
+
+        @Override
+        public void reset() {}
+
+        @Override
+        public void activate(int generation) {}
+
+        @Override
+        public void drop(int generation) {
+            dropped.add(generation);
+        }
     }
 }

@@ -92,7 +92,10 @@ class WakeHolderTest {
     void so_is_the_session_of_a_node_whose_own_lease_is_not_over() {
         listens(Duration.ofHours(1));
         engine.start();
-        Awaitility.await().atMost(Engines.PATIENCE).during(LONG).until(() -> !isOver(holder));
+        Awaitility.await()
+                .atMost(Engines.PATIENCE)
+                .during(LONG.plus(Engines.BRISK.leaseLength().multipliedBy(2)))
+                .until(() -> !isOver(holder));
     }
 
     @Test
