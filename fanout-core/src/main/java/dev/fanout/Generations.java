@@ -37,7 +37,7 @@ public interface Generations<P> {
     default void activate(int generation) throws Exception {}
 
     /**
-     * Drops a copy that serves no longer, or was never finished. Called on one node, the length of a lease after the switch, when all
+     * Drops a copy that serves no longer, or was never finished. Called on one node, the longest lease of any after the switch, when all
      * nodes have seen it; again, if a node is lost meanwhile.
      *
      * @param generation its number, from 0
