@@ -154,7 +154,7 @@ public interface Attachments {
      * children and stream.
      *
      * @param stream its name
-     * @param limit how many records to remove at the most
+     * @param limit how many records to remove at the most, whichever they are
      * @return what became of it; nothing was changed unless it is gone or going
      */
     Deletion delete(String stream, int limit);

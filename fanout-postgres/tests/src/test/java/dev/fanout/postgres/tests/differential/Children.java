@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
+import dev.fanout.spi.Attachments.Deletion;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import java.util.Comparator;
@@ -78,12 +79,16 @@ final class Children {
         }
     }
 
-    /** Deletes a stream, a part at a time. */
+    /**
+     * Deletes some of a stream, a part at a time, up to a part that is not full. Which rows a full part leaves is not promised: on
+     * PostgreSQL it depends on the plan, and on where they lie.
+     */
     record Delete(String stream, int limit) implements Operation {
 
         @Override
         public <T> String on(Side<T> side) {
-            return side.store.attachments().delete(stream, limit).toString();
+            Deletion part = side.store.attachments().delete(stream, limit);
+            return part.equals(new Deletion.Going(limit)) ? part + " " + on(side) : part.toString();
         }
     }
 
