@@ -199,7 +199,6 @@ final class LayoutTable {
         Limits.checkChildren(stream.name(), 1 + attached(stream));
         Attachment copy =
                 Attached.anew(child, attachmentNo(), Attachment.copyOf(child.child(), generation), generation, epoch);
-        Stored like = child(child.child()).orElseThrow();
         journal.put(children, copy.child(), new Stored(copy, State.ATTACHED, false));
         return copy;
     }
