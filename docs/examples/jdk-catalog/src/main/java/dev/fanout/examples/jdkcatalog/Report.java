@@ -51,13 +51,17 @@ final class Report {
     void table(Status status) {
         Map<String, List<Status.Child>> byChild = status.children().stream()
                 .collect(Collectors.groupingBy(Status.Child::child, TreeMap::new, Collectors.toList()));
-        say("%-10s %10s %10s %10s %10s %10s", "child", "published", "before it", "applied", "skipped", "pending");
+        say(
+                "%-10s %10s %10s %10s %10s %10s %10s %10s",
+                "child", "published", "before it", "applied", "gated", "filtered", "skipped", "pending");
         byChild.forEach((child, partitions) -> say(
-                "%-10s %,10d %,10d %,10d %,10d %,10d",
+                "%-10s %,10d %,10d %,10d %,10d %,10d %,10d %,10d",
                 child,
                 sum(partitions, Status.Child::head),
                 sum(partitions, Report::beforeIt),
                 sum(partitions, Status.Child::applied),
+                sum(partitions, Status.Child::gated),
+                sum(partitions, Status.Child::filtered),
                 sum(partitions, Status.Child::skipped),
                 sum(partitions, Status.Child::pending)));
         say("before it: published before the child was there; \"%s\" has that from the history", Node.SEARCH);
