@@ -33,41 +33,46 @@ final class Heartbeat implements AutoCloseable {
     }
 
     boolean beat(long node) {
+        return run("raising the heartbeat", connection -> beat(connection, node));
+    }
+
+    /** Runs a statement that the next beat has to wait for. It may be run twice. */
+    <R> R run(String what, Sessions.Step<R, RuntimeException> step) {
         beating.lock();
         try {
-            return beatAlone(node);
+            return runAlone(what, step);
         } finally {
             beating.unlock();
         }
     }
 
-    private boolean beatAlone(long node) {
+    private <R> R runAlone(String what, Sessions.Step<R, RuntimeException> step) {
         if (!database.direct().available()) {
-            return database.sessions().autocommit("raising the heartbeat", connection -> beat(connection, node));
+            return database.sessions().autocommit(what, step);
         }
         Connection known = own;
         if (known != null) {
             try {
-                return beat(known, node);
+                return step.on(known);
             } catch (SQLException e) {
                 LOG.debug("the heartbeat's connection was lost, and is made again", e);
                 drop();
             }
         }
-        return beatOnNew(node);
+        return runOnNew(what, step);
     }
 
-    private boolean beatOnNew(long node) {
+    private <R> R runOnNew(String what, Sessions.Step<R, RuntimeException> step) {
         Connection opened = database.direct().open("heartbeat", ANSWER).orElseThrow();
         own = opened;
         if (closed) {
             drop();
         }
         try {
-            return beat(opened, node);
+            return step.on(opened);
         } catch (SQLException e) {
             drop();
-            throw SqlFailures.of("raising the heartbeat", e);
+            throw SqlFailures.of(what, e);
         }
     }
 

@@ -69,7 +69,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     @Override
     public void knows(long node, Set<String> children) {
         String channel = database.wakeNames().released();
-        sessions.autocommit("saying what a node can run", connection -> {
+        heartbeat.run("saying what a node can run", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("set-node-children"))) {
                 statement.setArray(1, connection.createArrayOf("text", children.toArray()));
                 statement.setLong(2, node);

@@ -137,6 +137,21 @@ class LeasesTest {
                 .allMatch(known -> known.heartbeat() == 2);
     }
 
+    /** That is said on the heartbeat's thread: while it waited for the pool, a closing node lost its leases in the midst of a call. */
+    @Test
+    void nor_does_saying_what_a_node_can_run() throws Exception {
+        long node = parts.leases.join("closing", Duration.ofSeconds(10), Set.of("search"));
+        try (Connection one = pool.getConnection();
+                Connection two = pool.getConnection()) {
+            parts.leases.knows(node, Set.of());
+            assertThat(one.isValid(1) && two.isValid(1)).isTrue();
+        }
+        assertThat(parts.leases.survey().nodes())
+                .filteredOn(known -> known.no() == node)
+                .singleElement()
+                .matches(known -> known.children().isEmpty());
+    }
+
     @Test
     void a_cursor_advances_with_its_gates_and_only_from_where_it_stands() {
         Lease lease = parts.lease(CHILD);
