@@ -60,13 +60,13 @@ public final class Settings implements Cloneable {
             throw new IllegalArgumentException("linger " + linger + ": use zero or more");
         }
         Bounds.notEndless("linger", linger);
-        if (leaseLength.compareTo(Duration.ofDays(1)) > 0) {
-            throw new IllegalArgumentException("leaseLength " + leaseLength + ": use at most a day");
+        if (leaseLength.toMillis() < 100 || leaseLength.compareTo(Duration.ofDays(1)) > 0) {
+            throw new IllegalArgumentException("leaseLength " + leaseLength + ": use at least 100 ms, at most a day");
         }
         if (leaseLength.compareTo(heartbeatInterval.multipliedBy(3)) < 0) {
             throw new IllegalArgumentException(
                     "leaseLength " + leaseLength + " is shorter than three heartbeats of " + heartbeatInterval
-                            + ": one lost heartbeat would cost the lease. Set a longer lease before a longer heartbeat");
+                            + ": one lost heartbeat would cost the lease. Lengthen the lease first, or shorten it last");
         }
     }
 
@@ -159,7 +159,7 @@ public final class Settings implements Cloneable {
 
     /**
      * {@return how long this node's counter must stand still before others take it for dead; nodes need not agree on it. Default
-     * 10 s: longer than a full garbage collection or a network hiccup, short enough for people. At most a day}
+     * 10 s: longer than a full garbage collection or a network hiccup, short enough for people. From 100 ms to a day}
      */
     public Duration leaseLength() {
         return leaseLength;

@@ -93,4 +93,12 @@ class SettingsTest {
                 .isThrownBy(() -> Settings.defaults().leaseLength(Duration.ofSeconds(5)))
                 .withMessageContaining("three heartbeats");
     }
+
+    @Test
+    void a_lease_that_would_be_over_before_the_database_answers_is_refused() {
+        Settings hasty = Settings.defaults().heartbeatInterval(Duration.ofMillis(1));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> hasty.leaseLength(Duration.ofMillis(99)))
+                .withMessageContaining("100 ms");
+    }
 }
