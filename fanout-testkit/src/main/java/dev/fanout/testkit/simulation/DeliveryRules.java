@@ -88,14 +88,32 @@ final class DeliveryRules {
     }
 
     private void requireSettled(Attached to, PublishedLog log, Entry before, Entry entry) {
-        boolean mayBeMissing = log.isRemoved(before.position()) || to.child.latestOnly();
         if (to.isSettled(log, before)) {
             return;
         }
         if (to.isParked(before)) {
             verdict.broken(Invariant.VERSIONS_GROW, to + " was handed " + entry + " although " + before + " is parked");
-        } else if (!mayBeMissing) {
-            verdict.broken(Invariant.VERSIONS_GROW, to + " was handed " + entry + " before " + before);
+        } else if (!to.child.latestOnly()) {
+            requireGone(to, log, before, entry);
+        }
+    }
+
+    /**
+     * A record may be passed if it is gone, and only by the cursor, which counts the loss. Were a later event delivered ahead of it, a next owner who
+     * still has the record in memory would take it for a repeat.
+     */
+    private void requireGone(Attached to, PublishedLog log, Entry gone, Entry entry) {
+        if (!log.isRemoved(gone.position())) {
+            verdict.broken(Invariant.VERSIONS_GROW, to + " was handed " + entry + " before " + gone);
+        }
+        for (long at = to.place(log.partition()).cursor.position(); at < gone.position(); at++) {
+            Entry ahead = log.get(at);
+            if (!log.isRemoved(at) && !to.isSettled(log, ahead) && !to.isParked(ahead)) {
+                verdict.broken(
+                        Invariant.LOSS_COUNTED,
+                        to + " was handed " + entry + " past " + gone + ", which is gone, while its cursor waits for "
+                                + ahead);
+            }
         }
     }
 

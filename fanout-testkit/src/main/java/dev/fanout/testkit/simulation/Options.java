@@ -110,10 +110,6 @@ public record Options(
                 drawn.add(use);
             }
         }
-        if (seed % 2 != 0) {
-            // in one of eight, and so in none of the seeds that still meet an old fault
-            drawn.remove(Use.LEASES);
-        }
         return drawn;
     }
 

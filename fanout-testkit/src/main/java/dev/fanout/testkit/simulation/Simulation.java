@@ -76,16 +76,18 @@ public final class Simulation {
      * @throws IllegalStateException if it ended in another way; it says how to see that again, too
      */
     public Report run() {
+        World world = new World(options);
         try {
-            return live();
+            return live(world);
         } catch (RuntimeException unexpected) {
+            // that is how a worker is stopped that turns in circles
+            world.throwIfBroken();
             throw new IllegalStateException(
                     "seed " + options.seed() + " ended early; again: " + commandFor(options.seed()), unexpected);
         }
     }
 
-    private Report live() {
-        World world = new World(options);
+    private Report live(World world) {
         Cluster cluster = new Cluster(world, change);
         Application application = new Application(world, cluster);
         Adversary adversary = new Adversary(world, cluster, application);
