@@ -38,7 +38,7 @@ public interface Generations<P> {
 
     /**
      * Drops a copy that serves no longer, or was never finished. Called on one node, the longest lease of any after the switch, when all
-     * nodes have seen it; again, if a node is lost meanwhile.
+     * nodes have seen it and no live one is in a call for that copy; again, if a node is lost meanwhile.
      *
      * @param generation its number, from 0
      * @throws Exception if it failed; it is tried again

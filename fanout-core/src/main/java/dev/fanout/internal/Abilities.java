@@ -5,7 +5,9 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Generations;
 import dev.fanout.InstanceSpec;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Queues;
 import java.util.ArrayList;
@@ -17,6 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,14 +74,39 @@ final class Abilities {
      * What a node must be able to run to fill a copy of a child's store. MUST NOT be the name alone for one that is not the first: a process
      * whose projection has one copy would write to that, and nobody would see it.
      */
-    static String toFill(String child, int generation) {
+    private static String toFill(String child, int generation) {
         return generation == 0 ? child : child + "@";
     }
 
-    /** What a node must be able to run for an attachment. A queue or a stream has no copies, whatever had its name before. */
-    static String toRun(Attachment child) {
+    /** A queue or a stream has no copies, whatever had its name before. */
+    private static String toFill(Attachment child) {
         Kind kind = Kind.valueOf(child.kind());
         return toFill(child.declared(), kind == Kind.QUEUE || kind == Kind.STREAM ? 0 : child.generation());
+    }
+
+    /** What a node must be able to run for an attachment. While that is filled from the history, the filters on its way are needed, too. */
+    static Set<String> toRun(Attachment child, Layout layout) {
+        Set<String> needs = new TreeSet<>(Set.of(toFill(child)));
+        if (layout.filling(child).isPresent()) {
+            above(child, layout).forEach(parent -> needs.add(parent.child()));
+        }
+        return needs;
+    }
+
+    private static Stream<Attachment> above(Attachment child, Layout layout) {
+        return layout.stream(child.stream()).flatMap(layout::feeding).stream()
+                .flatMap(parent -> Stream.concat(Stream.of(parent), above(parent, layout)));
+    }
+
+    /**
+     * What a node must be able to run to take a rebuild from state to state. One that was called off is ended by whoever runs the child
+     * that was attached since: perhaps nobody has copies of that, and no other rebuild could ever begin.
+     */
+    static Set<String> toLead(Rebuilding rebuild, Layout layout) {
+        return Set.of(layout.attachment(rebuild.child())
+                .filter(child -> child.no() > rebuild.attachment())
+                .map(Abilities::toFill)
+                .orElse(toFill(rebuild.child(), rebuild.generation())));
     }
 
     private Set<String> queues() {

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <T> the transaction handle of the store
  */
-record Drills<T>(Store<T> store, Roster<T> roster) {
+record Drills<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Drills.class);
     private static final Duration LONGEST = Duration.ofDays(36_500);
@@ -30,7 +30,7 @@ record Drills<T>(Store<T> store, Roster<T> roster) {
         for (ChildSpec<T> child : roster.all()) {
             if (Copy.projectionOf(child) instanceof Inspectable<?> copies) {
                 Duration every = every(child.name(), copies);
-                if (every.compareTo(LONGEST) <= 0 && isDue(child.name(), every)) {
+                if (every.compareTo(LONGEST) <= 0 && isDue(child.name(), every) && isWhole(child)) {
                     begin(child);
                 }
             }
@@ -59,14 +59,18 @@ record Drills<T>(Store<T> store, Roster<T> roster) {
                         .latest(child)
                         .map(last ->
                                 last.ended().filter(end -> !end.isAfter(latest)).isPresent())
-                        .orElse(true)
-                && isWhole(child);
+                        .orElse(true);
     }
 
-    /** What was pruned, or came by another parent once, is missing in a copy, and no fault of the child's. */
-    private boolean isWhole(String child) {
+    /**
+     * What was pruned, or came by another parent once, is missing in a copy, and no fault of the child's. What is attached otherwise than
+     * it is declared here is for others to drill.
+     */
+    private boolean isWhole(ChildSpec<T> child) {
         Layout layout = store.leases().survey().layout();
-        return layout.attachment(child)
+        return layout.attachment(child.name())
+                .filter(attached ->
+                        Way.to(child, parts, roster, layout).unknown().isEmpty())
                 .filter(attached -> !store.history().pruned().containsKey(HistoryPruning.root(layout, attached)))
                 .filter(attached ->
                         Upstream.roots(attached, store.attachments().all()).size() == 1)

@@ -89,7 +89,7 @@ public final class Engine<T> {
         this.declaration = Declarations.declaration(parts, platform);
         FanoutListener listener = parts.listener();
         this.monitor = new Monitor(
-                store.distances(), roster::runs, ears::isLost, parts.lagLimits(), parts.settings(), platform, listener);
+                store.distances(), roster::sees, ears::isLost, parts.lagLimits(), parts.settings(), platform, listener);
         Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
         this.outages = new Outages(platform, backoff, listener);
         this.opening = new Activity(platform, new Opening(), outages);

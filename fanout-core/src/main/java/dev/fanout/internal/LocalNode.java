@@ -27,8 +27,6 @@ import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Wakes;
-import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -70,6 +68,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final Lives lives;
     private final Unowned unowned;
     private final Abilities abilities;
+    private final Stopping stopping = new Stopping();
     private final Relays relays = new Relays();
     private final Map<String, CursorWorker<T>> cursors = new ConcurrentHashMap<>();
     private final Drives<T> drives;
@@ -77,7 +76,6 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private volatile boolean cleans;
     private volatile boolean othersAlive = true;
     private volatile boolean listening;
-    private Duration longestLease = Duration.ZERO;
 
     LocalNode(
             Store<T> store,
@@ -91,7 +89,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.store = store;
         this.sources = Sources.of(store);
         this.rebuilds = new RebuildWorkers<>(store, parts, roster);
-        this.drills = new Drills<>(store, roster);
+        this.drills = new Drills<>(store, parts, roster);
         this.parts = parts;
         this.roster = roster;
         this.strangers = new Strangers(roster.names());
@@ -224,7 +222,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         return resources
                 .rebuild(lease.resource())
                 .map(rebuild -> new Activity(
-                        platform, rebuilds.worker(lease, rebuild, reconciler, layout(), longestLease), outages))
+                        platform, rebuilds.worker(lease, rebuild, reconciler, layout(), stopping), outages))
                 .orElseGet(() -> resources.isLane(lease.resource()) ? beginRelay(lease) : beginCursor(lease));
     }
 
@@ -313,10 +311,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     @Override
     public void saw(Survey survey, List<Node> alive) {
         othersAlive = alive.size() > 1;
-        longestLease = alive.stream()
-                .map(Node::leaseLength)
-                .max(Comparator.naturalOrder())
-                .orElse(longestLease);
+        stopping.saw(survey, alive);
         if (lives.saw(survey.incarnation())) {
             // MUST be before anything begins: at a place that the log gives anew, memory has what was there in the life
             // before

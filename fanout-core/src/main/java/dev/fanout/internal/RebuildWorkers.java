@@ -24,7 +24,6 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +31,8 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes the workers of rebuilds on one node.
@@ -39,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the transaction handle of the store
  */
 record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RebuildWorkers.class);
 
     /** What owns a child's partition: its cursor, and what comes before it. */
     Worker before(
@@ -120,15 +123,14 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
     }
 
     /** What takes a rebuild from state to state. */
-    Worker worker(
-            Lease lease, Resources.Rebuild<T> rebuild, Ownership ownership, Layout layout, Duration longestLease) {
+    Worker worker(Lease lease, Resources.Rebuild<T> rebuild, Ownership ownership, Layout layout, Stopping stopping) {
         return new RebuildWorker(
                 lease,
                 rebuild.rebuild(),
                 store.history(),
-                new Derived(rebuild.spec(), rebuild.rebuild(), layout),
+                new Derived(rebuild.spec(), rebuild.rebuild(), layout, stopping),
                 parts.settings(),
-                longestLease,
+                stopping.longestLease(),
                 store.platform(),
                 parts.listener(),
                 ownership);
@@ -138,8 +140,10 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
         private final ChildSpec<T> child;
         private final Rebuilding rebuild;
         private final Layout layout;
+        private final Stopping stopping;
 
-        Derived(ChildSpec<T> child, Rebuilding rebuild, Layout layout) {
+        Derived(ChildSpec<T> child, Rebuilding rebuild, Layout layout, Stopping stopping) {
+            this.stopping = stopping;
             this.child = child;
             this.rebuild = rebuild;
             this.layout = layout;
@@ -178,6 +182,11 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
         }
 
         @Override
+        public boolean isInUse() {
+            return stopping.has(child.name());
+        }
+
+        @Override
         public void drop(int dropped) throws Exception {
             if (Copy.projectionOf(child) instanceof Generations<?> copies) {
                 if (serving(child.name()) > dropped) {
@@ -185,6 +194,11 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
                     Copy.activate(copies, () -> serving(child.name()));
                 }
                 copies.drop(dropped);
+            } else {
+                LOG.warn(
+                        "copy={} of child={} is left behind, since the child was attached anew without Generations: drop it by hand",
+                        dropped,
+                        child.name());
             }
         }
 

@@ -49,8 +49,8 @@ final class Resources<T> {
         this.layout = layout;
         this.specs = specs;
         this.incarnation = incarnation;
-        layout.streams().forEach(stream -> all.put(lane(stream.lane()), new Job("", LANE)));
-        all.put(RETENTION, new Job("", RETENTION));
+        layout.streams().forEach(stream -> all.put(lane(stream.lane()), new Job(Set.of(), LANE)));
+        all.put(RETENTION, new Job(Set.of(), RETENTION));
         for (ChildSpec<T> spec : specs) {
             List<Attachment> attached = layout.attachments().stream()
                     .filter(attachment -> attachment.declared().equals(spec.name()))
@@ -69,8 +69,7 @@ final class Resources<T> {
     private void add(Rebuild<T> rebuild) {
         String resource = REBUILD + rebuild.spec().name();
         rebuilds.put(resource, rebuild);
-        int generation = rebuild.rebuild().generation();
-        all.put(resource, new Job(Abilities.toFill(rebuild.spec().name(), generation), rebuild));
+        all.put(resource, new Job(Abilities.toLead(rebuild.rebuild(), layout), rebuild));
     }
 
     private void add(ChildSpec<T> spec, Attachment attachment) {
@@ -80,7 +79,7 @@ final class Resources<T> {
             Child<T> child = new Child<>(spec, attachment, new StreamPartition(stream.no(), partition), incarnation);
             children.put(resource, child);
             if (!attachment.paused()) {
-                all.put(resource, new Job(Abilities.toRun(attachment), child));
+                all.put(resource, new Job(Abilities.toRun(attachment, layout), child));
             }
         }
     }
@@ -124,6 +123,11 @@ final class Resources<T> {
 
     static String child(String name, int partition) {
         return CHILD + name + "/" + partition;
+    }
+
+    /** Whether a resource is a partition of a child, or of a copy of it. */
+    static boolean isOf(String child, String resource) {
+        return resource.startsWith(CHILD + child + "/") || resource.startsWith(CHILD + child + "@");
     }
 
     static String lane(int lane) {

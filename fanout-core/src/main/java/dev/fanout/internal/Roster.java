@@ -44,8 +44,8 @@ public final class Roster<T> {
         return all.stream().filter(spec -> spec.name().equals(child)).findFirst();
     }
 
-    /** Whether it can run a child where that hangs now: another process may have moved it to another stream. */
-    boolean runs(Place place) {
+    /** Whether it declares a child on the stream where that hangs now, and so tells how far it is, whoever runs it. */
+    boolean sees(Place place) {
         return find(place.child())
                 .filter(spec -> place.stream().equals(spec.stream()))
                 .isPresent();

@@ -72,8 +72,6 @@ public final class StoredChildren<T> implements Children<T> {
     @Override
     public boolean detach(String child) {
         declared(child);
-        // a copy that is filled beside it would go on, and take the place of nobody
-        engine.store().history().cancel(child);
         boolean changed = attachments().detach(child);
         engine.changed();
         return changed;
@@ -156,7 +154,10 @@ public final class StoredChildren<T> implements Children<T> {
                 attachment.epoch(),
                 State.valueOf(stored.state().name()),
                 attachment.delay(),
-                engine.roster().find(attachment.declared()).isPresent(),
+                engine.roster()
+                        .find(attachment.declared())
+                        .filter(spec -> Declarations.fits(spec, attachment, layout))
+                        .isPresent(),
                 stored.needsRebuild(),
                 attachment.generation(),
                 Optional.ofNullable(pruned.get(HistoryPruning.root(layout, attachment))));

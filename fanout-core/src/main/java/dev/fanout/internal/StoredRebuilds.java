@@ -72,7 +72,8 @@ public final class StoredRebuilds<T> implements Rebuilds<T> {
         boolean effects = how.contains(Option.SIDE_EFFECTS);
         Form form = how.contains(Option.DRILL) ? Form.DRILL : how.contains(Option.BESIDE) ? Form.BESIDE : Form.IN_PLACE;
         check(spec, form);
-        Layout layout = engine.layout().orElseThrow();
+        // MUST NOT be what was seen last: another process may have attached it as something else since
+        Layout layout = store.leases().survey().layout();
         boolean empties =
                 form == Form.IN_PLACE && saysHowToEmpty(serving(spec, layout), spec.transactional() == null ? 0 : 1);
         if (form == Form.IN_PLACE && !effects && !empties) {

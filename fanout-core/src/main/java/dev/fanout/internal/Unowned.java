@@ -34,7 +34,7 @@ final class Unowned {
 
     void compare(Layout layout, List<Node> alive, long now) {
         Set<String> unowned = layout.attachments().stream()
-                .filter(child -> !child.paused() && isUnowned(child, alive))
+                .filter(child -> !child.paused() && isUnowned(Abilities.toRun(child, layout), alive))
                 .map(Layout.Attachment::declared)
                 .collect(Collectors.toSet());
         since.keySet().retainAll(unowned);
@@ -45,15 +45,15 @@ final class Unowned {
                 LOG.warn(
                         "child={} is attached, and no live node can run it: start a process that declares it and knows its events,"
                                 + " for a queue with the functions that its instances filter by, after a rebuild beside with a"
-                                + " projection that implements Generations, or detach it",
+                                + " projection that implements Generations, during a rebuild with the children that its events come by,"
+                                + " or detach it",
                         child);
                 listener.unowned(child);
             }
         }
     }
 
-    private static boolean isUnowned(Layout.Attachment child, List<Node> alive) {
-        String needed = Abilities.toRun(child);
-        return alive.stream().noneMatch(node -> node.children().contains(needed));
+    private static boolean isUnowned(Set<String> needs, List<Node> alive) {
+        return alive.stream().noneMatch(node -> node.children().containsAll(needs));
     }
 }

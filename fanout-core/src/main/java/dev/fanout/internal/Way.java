@@ -59,16 +59,23 @@ record Way(String root, List<Link> links) {
     /** The way to a child with all its filters: where only others know one, this process can't tell what the child would have got. */
     static <T> Way whole(ChildSpec<T> child, Parts<T> parts, Roster<T> roster, Layout layout) {
         Way way = to(child, parts, roster, layout);
-        List<String> unknown = way.links().stream()
-                .filter(link -> !link.isKnown())
-                .map(Link::child)
-                .toList();
+        List<String> unknown = way.unknown();
+        if (unknown.contains(child.name())) {
+            throw new StartRefusedException("child '" + child.name()
+                    + "' can't be rebuilt by this process: it was attached anew with another stream, kind or target than is"
+                    + " declared here");
+        }
         if (!unknown.isEmpty()) {
             throw new StartRefusedException(
                     "child '" + child.name() + "' can't be rebuilt by this process: its events come by " + unknown
                             + ", whose filters only other processes know; declare them here, too, as they are attached");
         }
         return way;
+    }
+
+    /** The children on it that only other processes know. */
+    List<String> unknown() {
+        return links.stream().filter(link -> !link.isKnown()).map(Link::child).toList();
     }
 
     /** The filters from the root down, as events meet them: none need be prepared for what one before it keeps out. */

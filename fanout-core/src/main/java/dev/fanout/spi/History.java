@@ -44,7 +44,7 @@ public interface History {
      *
      * @param order what is to be rebuilt
      * @return false if a rebuild of the child is under way already, which goes on
-     * @throws dev.fanout.StartRefusedException if the child is not attached, stands still, or has a rebuild under way that is of
+     * @throws dev.fanout.StartRefusedException if the child is no projection, is not attached, stands still, or has a rebuild under way that is of
      *     another form or was called off, if one on its way is detached ({@link Upstream}), or if its stream has no room for another
      *     child
      */

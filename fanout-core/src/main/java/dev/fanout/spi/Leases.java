@@ -65,6 +65,8 @@ public interface Leases {
      *
      * @param nodes the nodes
      * @param leases the leases taken so far; a resource that never was is absent, or has no owner and the token 0
+     * @param ended the resources whose ownership was ended by others, and whose owner has neither released nor taken them again: it may
+     *     still be in a call
      * @param heads for each partition that holds records, the position behind its last
      * @param layout the streams and the attached children
      * @param asked where something is asked for parked events
@@ -73,6 +75,7 @@ public interface Leases {
     record Survey(
             List<Node> nodes,
             List<Held> leases,
+            Set<String> ended,
             Map<StreamPartition, Long> heads,
             Layout layout,
             Set<Asked> asked,
@@ -82,6 +85,7 @@ public interface Leases {
         public Survey {
             nodes = List.copyOf(nodes);
             leases = List.copyOf(leases);
+            ended = Set.copyOf(ended);
             // in the order given: who acts on one after another acts alike in every process
             heads = Collections.unmodifiableMap(new LinkedHashMap<>(heads));
             asked = Set.copyOf(asked);
@@ -107,7 +111,7 @@ public interface Leases {
     boolean beat(long node);
 
     /**
-     * Says what a node can run from now on.
+     * Says what a node can run from now on. Runs apart from all other work, too: the next beat waits for it.
      *
      * @param node which node
      * @param children the children that it can run

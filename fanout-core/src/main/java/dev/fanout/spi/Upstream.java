@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi;
 
+import dev.fanout.ChildSpec.Kind;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spi.Attachments.State;
 import dev.fanout.spi.Attachments.Stored;
@@ -22,13 +23,18 @@ public final class Upstream {
     private Upstream() {}
 
     /**
-     * Refuses to rebuild a child while somebody on its way is detached.
+     * Refuses to rebuild a child while somebody on its way is detached, and one that is no projection: who asks may know it as it was
+     * attached before.
      *
      * @param child the child
      * @param all all children, those that were detached too
-     * @throws StartRefusedException naming the one that is to be attached first
+     * @throws StartRefusedException naming the one that is to be attached first, or the kind
      */
-    public static void checkAttached(Layout.Attachment child, List<Stored> all) {
+    public static void checkRebuildable(Layout.Attachment child, List<Stored> all) {
+        if (child.target().isPresent() || child.kind().equals(Kind.QUEUE.name())) {
+            throw new StartRefusedException("child '" + child.child() + "' is not rebuilt: it is attached as a "
+                    + child.kind() + ", which is no projection");
+        }
         above(child, all).stream()
                 .filter(one -> one.state() == State.DETACHED)
                 .findFirst()

@@ -85,10 +85,10 @@ public final class Reconciler implements Worker, Ownership {
     /**
      * What there is to run under a resource.
      *
-     * @param child the child whose code it needs; empty for what any node can run
+     * @param needs what a node must be able to run for it; nothing, for what any node can run
      * @param of the attachment and whatever else a worker begins with: one that began with another is stopped
      */
-    public record Job(String child, Object of) {}
+    public record Job(Set<String> needs, Object of) {}
 
     private static final int PASSES_PER_SWEEP = 30;
 
@@ -202,7 +202,7 @@ public final class Reconciler implements Worker, Ownership {
      * @return completed when they have
      */
     public CompletableFuture<Void> stopChildren() {
-        return stopEach(running.values().stream().filter(one -> !one.job.child().isEmpty()));
+        return stopEach(running.values().stream().filter(one -> !one.job.needs().isEmpty()));
     }
 
     private static CompletableFuture<Void> stopEach(Stream<Running> some) {
@@ -265,7 +265,7 @@ public final class Reconciler implements Worker, Ownership {
         Set<String> desired = new TreeSet<>();
         jobs.forEach((resource, job) -> {
             List<Long> able = alive.stream()
-                    .filter(one -> job.child().isEmpty() || one.children().contains(job.child()))
+                    .filter(one -> one.children().containsAll(job.needs()))
                     .map(Node::no)
                     .toList();
             if (Placement.owner(resource, able).equals(OptionalLong.of(node))) {
@@ -276,7 +276,8 @@ public final class Reconciler implements Worker, Ownership {
     }
 
     private void reconcile(Running one, @Nullable Held held, Map<String, Job> jobs, Set<String> desired) {
-        boolean over = !one.job.equals(jobs.get(one.lease.resource()));
+        Job now = jobs.get(one.lease.resource());
+        boolean over = now == null || !now.of().equals(one.job.of());
         // a child that was attached anew, or whose copy took over, fences its worker before a survey shows why
         boolean unexplained = one.lost && !one.lostBefore;
         boolean taken = held == null

@@ -74,6 +74,9 @@ public final class RebuildWorker implements Worker {
          */
         void again();
 
+        /** {@return whether a call that began before copies changed places, or were called off, may still write to one} */
+        boolean isInUse();
+
         /**
          * Drops a copy.
          *
@@ -199,6 +202,9 @@ public final class RebuildWorker implements Worker {
                 if (!waited) {
                     waited = true;
                     return Next.after(longestLease);
+                }
+                if (store.isInUse()) {
+                    return Next.after(LOOK);
                 }
                 drop();
             }

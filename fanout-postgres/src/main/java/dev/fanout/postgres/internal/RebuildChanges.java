@@ -100,7 +100,7 @@ final class RebuildChanges {
         all.stream()
                 .map(Stored::attachment)
                 .filter(one -> one.child().equals(child))
-                .forEach(one -> Upstream.checkAttached(one, all));
+                .forEach(one -> Upstream.checkRebuildable(one, all));
     }
 
     private static void refuseIfDetached(Order order, @Nullable Child child) {

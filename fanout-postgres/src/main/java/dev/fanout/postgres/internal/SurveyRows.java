@@ -28,6 +28,7 @@ final class SurveyRows {
 
     private final List<Node> nodes = new ArrayList<>();
     private final List<Held> leases = new ArrayList<>();
+    private final Set<String> ended = new HashSet<>();
     private final Map<StreamPartition, Long> heads = new HashMap<>();
     private final List<Layout.Stream> streams = new ArrayList<>();
     private final List<Layout.Attachment> attachments = new ArrayList<>();
@@ -39,7 +40,7 @@ final class SurveyRows {
     void add(ResultSet row) throws SQLException {
         switch (row.getString("kind")) {
             case "node" -> nodes.add(node(row));
-            case "lease" -> leases.add(held(row));
+            case "lease" -> addLease(row);
             case "stream" -> streams.add(stream(row));
             case "child" -> attachments.add(attachment(row));
             case "asked" -> asked.add(new Asked(row.getInt("no"), row.getInt("partition")));
@@ -50,8 +51,16 @@ final class SurveyRows {
         }
     }
 
+    private void addLease(ResultSet row) throws SQLException {
+        Held held = held(row);
+        leases.add(held);
+        if (row.getBoolean("flag")) {
+            ended.add(held.resource());
+        }
+    }
+
     Survey survey() {
-        return new Survey(nodes, leases, heads, new Layout(streams, numbered(), rebuilds), asked, incarnation);
+        return new Survey(nodes, leases, ended, heads, new Layout(streams, numbered(), rebuilds), asked, incarnation);
     }
 
     private List<Layout.Attachment> numbered() {

@@ -1,6 +1,8 @@
 -- Reads all nodes, all leases ever taken, the head of every partition that holds records, all streams, all attached children, the incarnation, and where
 -- something is asked for parked events, at one moment.
 -- Which rebuilds are under way is told with it: whoever owns a partition knows at once whether it is to be filled.
+-- The kinds of rows share their columns, whatever those are called: a node has its lease in `target`, in milliseconds, and a lease in `flag`
+-- whether others have ended its ownership.
 -- Parameters: none
 -- Reads: node, lease, stream, attachment, rebuild, incarnation (all small); log, one backward probe of the primary key per partition; parked_entity by
 --   parked_entity_wish, which holds only what is asked; queue_behind by queue_behind_asked, which holds only who catches up · Locks: nothing
@@ -10,7 +12,7 @@ select 'node' as kind, n.id as no, n.heartbeat as value, n.name, n.children, 0 a
        (extract(epoch from n.lease_length) * 1000)::integer as target, false as flag
   from ${schema}.node n
 union all
-select 'lease', l.node, l.token, l.resource, null, 0, null, null, false
+select 'lease', l.node, l.token, l.resource, null, 0, null, null, l.ended and l.node is not null
   from ${schema}.lease l
  where l.token > 0
 union all

@@ -260,13 +260,29 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
 
         store.leases().release(owned);
         assertThat(store.leases().survey().leases()).contains(ended);
+        assertThat(store.leases().survey().ended()).contains(owned.resource());
         assertThat(store.history().isOwned("search")).isFalse();
 
         store.leases().release(new Lease(ended.resource(), owned.node(), ended.token()));
         assertThat(store.leases().survey().leases())
                 .contains(new Held(ended.resource(), OptionalLong.empty(), ended.token()));
+        assertThat(store.leases().survey().ended()).doesNotContain(owned.resource());
         IntStream.range(0, partitions).forEach(partition -> take("child/search/" + partition));
+        assertThat(store.leases().survey().ended()).isEmpty();
         assertThat(store.history().isOwned("search")).isTrue();
+    }
+
+    @Test
+    void a_queue_or_a_stream_is_not_rebuilt_whatever_who_asks_takes_it_for() {
+        attachments.attach(new Declaration.Child(
+                "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000d6"));
+        attachments.attach(new Declaration.Child("lines", "assets", "QUEUE", true, "00000000000000d7"));
+        for (String child : List.of("link", "lines")) {
+            Order order = new Order(child, Form.DRILL, false, false, "00000000000000d8");
+            assertThatThrownBy(() -> store.history().begin(order))
+                    .isInstanceOf(StartRefusedException.class)
+                    .hasMessageContainingAll(child, "no projection");
+        }
     }
 
     @Test

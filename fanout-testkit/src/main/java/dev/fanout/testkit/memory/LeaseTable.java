@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /** Nodes and leases. */
 final class LeaseTable {
@@ -66,6 +67,14 @@ final class LeaseTable {
 
     List<Held> leases() {
         return List.copyOf(leases.values());
+    }
+
+    /** The resources whose owner of before may still be at it. */
+    Set<String> ended() {
+        return leases.values().stream()
+                .filter(held -> held.node().isPresent() && !isOwned(held.resource()))
+                .map(Held::resource)
+                .collect(Collectors.toSet());
     }
 
     Optional<Lease> take(String resource, long seen, long node) {

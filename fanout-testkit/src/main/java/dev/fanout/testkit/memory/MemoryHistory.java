@@ -51,7 +51,7 @@ final class MemoryHistory implements History {
                 checkSame(order, running.get());
                 return false;
             }
-            Upstream.checkAttached(child, database.layout.children());
+            Upstream.checkRebuildable(child, database.layout.children());
             Attachment filled = order.form() != Form.IN_PLACE
                     ? database.layout.addCopy(child, 1 + copies(child), order.epoch())
                     : database.layout.renew(child, order.epoch());

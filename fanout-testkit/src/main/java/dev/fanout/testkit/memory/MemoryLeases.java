@@ -47,6 +47,7 @@ final class MemoryLeases implements Leases {
         return link.read(() -> new Survey(
                 database.leases.nodes(),
                 database.leases.leases(),
+                database.leases.ended(),
                 database.log.heads(no -> database.layout.stream(no).isPresent()),
                 layout(),
                 Stream.concat(database.parked.asked().stream(), database.queues.asked())

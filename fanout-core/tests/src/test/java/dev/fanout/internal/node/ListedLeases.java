@@ -54,6 +54,7 @@ final class ListedLeases implements Leases {
         Survey survey = new Survey(
                 List.copyOf(nodes.values()),
                 List.copyOf(leases.values()),
+                Set.of(),
                 Map.of(),
                 NOTHING,
                 Set.of(),

@@ -8,12 +8,15 @@ import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.ChildSpec;
+import dev.fanout.Children;
+import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
-import dev.fanout.Generations;
+import dev.fanout.Inspectable;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
@@ -24,6 +27,7 @@ import dev.fanout.testkit.spi.VirtualPlatform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Two releases that run at once and disagree: about the length of a lease, or about what a child is. In virtual time. */
@@ -49,7 +53,7 @@ class RollingDeployTest {
             fanout = Fanout.builder(database.connect(platform)).stream(
                             "assets", s -> s.entities("asset").partitions(16))
                     .stream("orders", s -> s.entities("order").partitions(16))
-                    .stream("north", s -> s)
+                    .stream("north", s -> s.partitions(16))
                     .stream("south", s -> s)
                     .instanceFilter("picky", config -> event -> true)
                     .settings(settings)
@@ -222,17 +226,108 @@ class RollingDeployTest {
         assertThat(node.fanout.status().isDrained()).isTrue();
     }
 
+    @Test
+    void a_node_drills_no_child_that_has_become_another_and_says_that_it_does_not_know_it() {
+        Copies copies = new Copies();
+        Node old = node().attaches(child("assets").projection(copies));
+        node().replacesIt(child("assets").selfGated(new Deliveries()));
+
+        copies.drillEvery = Duration.ofNanos(1);
+        time.pass(Duration.ofMinutes(2));
+
+        assertThat(old.fanout.rebuilds().latest("c")).isEmpty();
+        assertThat(old.fanout.children().list()).noneMatch(Children.Child::known);
+    }
+
+    @Test
+    void nor_does_it_rebuild_one_that_has_become_another_a_moment_ago() {
+        Node old = node().attaches(child("assets").projection(new Copies()));
+        Node next = node();
+
+        next.fanout.children().detach("c");
+        next.fanout.children().attach(child("assets").selfGated(next.got));
+
+        assertThatThrownBy(() -> old.fanout.rebuilds().start("c"))
+                .isInstanceOf(StartRefusedException.class)
+                .hasMessageContaining("attached anew");
+    }
+
+    @Test
+    void a_child_is_filled_only_by_nodes_that_know_all_children_on_its_way() throws Exception {
+        Node other = node();
+        Node knowing = node().attaches(child("assets").stream("north"));
+        knowing.attaches(leaf(knowing.got)).appends("asset");
+        other.attaches(leaf(other.got));
+        assertThat(other.hears("taken child/leaf")).isNotEmpty();
+
+        knowing.fanout.rebuilds().start("leaf", Rebuilds.Option.SIDE_EFFECTS);
+        time.pass(Duration.ofMinutes(1));
+
+        assertThat(knowing.fanout.rebuilds().latest("leaf").map(Rebuild::state)).contains(Rebuild.State.DONE);
+        assertThat(knowing.got.count()).isEqualTo(2 * EVENTS);
+        other.appends("asset");
+        assertThat(other.got.count()).as("afterwards it has its share again").isPositive();
+    }
+
+    @Test
+    void a_rebuild_that_was_called_off_ends_although_the_child_has_no_copies_any_more() {
+        Node old = node().attaches(child("assets").projection(new Copies()));
+        Node next = node();
+        old.fanout.rebuilds().start("c", Rebuilds.Option.BESIDE);
+
+        next.replacesIt(child("orders").projection(next.got));
+        time.pass(Duration.ofMinutes(1));
+
+        assertThat(next.fanout.rebuilds().latest("c").map(Rebuild::state)).contains(Rebuild.State.CANCELLED);
+    }
+
+    @Test
+    void no_copy_is_dropped_while_a_call_may_still_write_to_it() throws Exception {
+        Copies copies = new Copies();
+        Node node = node().attaches(child("assets").projection(copies));
+        node.appends("asset");
+        List<List<Integer>> droppedWithinTheCall = new ArrayList<>();
+        copies.next = () -> {
+            node.fanout.rebuilds().cancel("c");
+            time.pass(Settings.defaults().leaseLength().multipliedBy(3));
+            droppedWithinTheCall.add(List.copyOf(copies.dropped));
+        };
+
+        node.fanout.rebuilds().start("c", Rebuilds.Option.BESIDE);
+        time.pass(Duration.ofMinutes(1));
+
+        assertThat(droppedWithinTheCall).containsExactly(List.of());
+        assertThat(copies.dropped).containsExactly(1);
+    }
+
     private static ChildSpec<MemoryTransaction> leaf(Deliveries got) {
         return ChildSpec.<MemoryTransaction>named("leaf").of("north").projection(got);
     }
 
-    private static final class Copies implements Projection, Generations<Projection> {
+    private static final class Copies implements Projection, Inspectable<Projection> {
 
         final List<Integer> dropped = new ArrayList<>();
+        Duration drillEvery = Duration.ZERO;
+
+        /** Is run within the next call, once. */
+        Runnable next = () -> {};
 
         @Override
         public Outcome apply(Event event) {
+            Runnable now = next;
+            next = () -> {};
+            now.run();
             return Outcome.applied();
+        }
+
+        @Override
+        public Optional<?> read(int generation, EntityRef entity) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Duration drillEvery() {
+            return drillEvery;
         }
 
         @Override

@@ -141,7 +141,8 @@ final class Nodes {
             return survey.leases().stream()
                     .filter(held -> held.node().isPresent() || held.token() > 0)
                     .sorted(Comparator.comparing(Leases.Held::resource))
-                    .map(held -> "\n    " + held.resource() + " " + held.token() + " of " + owner(held, book))
+                    .map(held -> "\n    " + held.resource() + " " + held.token() + " of " + owner(held, book)
+                            + (survey.ended().contains(held.resource()) ? ", ended" : ""))
                     .collect(Collectors.joining());
         }
 
