@@ -6,6 +6,9 @@ import dev.fanout.internal.step.Next;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Platform;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -68,6 +71,12 @@ public final class Membership implements Worker {
             joined.run();
         }
         return Next.after(settings.heartbeatInterval());
+    }
+
+    /** MUST NOT be longer than between two beats: an outage that is shorter than the lease would cost it. */
+    @Override
+    public Duration pause(Duration backoff) {
+        return Collections.min(List.of(backoff, settings.heartbeatInterval()));
     }
 
     private void tellIfChanged(Set<String> able) {

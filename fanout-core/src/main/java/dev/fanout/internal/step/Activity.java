@@ -123,7 +123,7 @@ public final class Activity {
             if (failure instanceof RejectedExecutionException && isStopping()) {
                 return Next.ON_SIGNAL; // the process is closed, and did not wait for this step
             }
-            return Next.after(outages.failed(worker.name(), since, failure));
+            return Next.after(worker.pause(outages.failed(worker.name(), since, failure)));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.fanout.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.Settings;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.TestPlatform;
 import dev.fanout.spi.Lease;
@@ -136,6 +137,24 @@ class ReconcilerTest {
         assertThat(a.reconciler.holds(lease)).isTrue();
         platform.pass(Duration.ofMillis(3_001));
         assertThat(a.reconciler.holds(lease)).isFalse();
+    }
+
+    @Test
+    void it_beats_again_within_one_interval_however_long_it_has_failed() {
+        lanes("a").start();
+        for (int seconds = 1; seconds <= 20; seconds++) {
+            platform.pass(Duration.ofSeconds(3));
+            long before = leases.survey().nodes().get(0).heartbeat();
+            leases.down = true;
+            platform.pass(Duration.ofSeconds(seconds));
+            leases.down = false;
+
+            platform.pass(Settings.defaults().heartbeatInterval());
+
+            assertThat(leases.survey().nodes().get(0).heartbeat())
+                    .as("after %s s", seconds)
+                    .isGreaterThan(before);
+        }
     }
 
     @Test
