@@ -38,7 +38,8 @@ public interface Generations<P> {
 
     /**
      * Drops a copy that serves no longer, or was never finished. Called on one node, the longest lease of any after the switch, when all
-     * nodes have seen it and no live one is in a call for that copy; again, if a node is lost meanwhile.
+     * nodes have seen it and no owner of a partition is in a call for that copy; again, if a node is lost meanwhile. A node that stood
+     * still for longer than its lease may finish a call afterwards, so writing should not make a dropped copy anew.
      *
      * @param generation its number, from 0
      * @throws Exception if it failed; it is tried again

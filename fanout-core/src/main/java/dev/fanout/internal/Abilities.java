@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Generations;
 import dev.fanout.InstanceSpec;
+import dev.fanout.Rebuild;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
@@ -99,14 +100,19 @@ final class Abilities {
     }
 
     /**
-     * What a node must be able to run to take a rebuild from state to state. One that was called off is ended by whoever runs the child
-     * that was attached since: perhaps nobody has copies of that, and no other rebuild could ever begin.
+     * What a node must be able to run to take a rebuild from state to state. For its end it is enough to run the child as that is now:
+     * after a rollback perhaps nobody has copies of it, and no other rebuild could ever begin.
      */
     static Set<String> toLead(Rebuilding rebuild, Layout layout) {
-        return Set.of(layout.attachment(rebuild.child())
-                .filter(child -> child.no() > rebuild.attachment())
-                .map(Abilities::toFill)
-                .orElse(toFill(rebuild.child(), rebuild.generation())));
+        if (rebuild.state() != Rebuild.State.DROPPING) {
+            return Set.of(toFill(rebuild.child(), rebuild.generation()));
+        }
+        return Set.of(layout.attachment(rebuild.child()).map(Abilities::toFill).orElse(rebuild.child()));
+    }
+
+    /** What it had better be able to run: only who has copies can drop one. */
+    static Set<String> toLeadWell(Rebuilding rebuild) {
+        return rebuild.state() == Rebuild.State.DROPPING ? Set.of(toFill(rebuild.child(), 1)) : Set.of();
     }
 
     private Set<String> queues() {

@@ -188,15 +188,19 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
 
         @Override
         public void drop(int dropped) throws Exception {
+            int serving = serving(child.name());
+            if (serving == dropped) {
+                return; // its stream was deleted meanwhile, and it begins anew with the first copy
+            }
             if (Copy.projectionOf(child) instanceof Generations<?> copies) {
-                if (serving(child.name()) > dropped) {
+                if (serving > dropped) {
                     // readers use the old one for as long as this has failed everywhere
                     Copy.activate(copies, () -> serving(child.name()));
                 }
                 copies.drop(dropped);
             } else {
                 LOG.warn(
-                        "copy={} of child={} is left behind, since the child was attached anew without Generations: drop it by hand",
+                        "copy={} of child={} is left behind, since no live process runs the child with Generations: drop it by hand",
                         dropped,
                         child.name());
             }

@@ -69,7 +69,9 @@ final class Resources<T> {
     private void add(Rebuild<T> rebuild) {
         String resource = REBUILD + rebuild.spec().name();
         rebuilds.put(resource, rebuild);
-        all.put(resource, new Job(Abilities.toLead(rebuild.rebuild(), layout), rebuild));
+        all.put(
+                resource,
+                new Job(Abilities.toLead(rebuild.rebuild(), layout), Abilities.toLeadWell(rebuild.rebuild()), rebuild));
     }
 
     private void add(ChildSpec<T> spec, Attachment attachment) {

@@ -86,9 +86,27 @@ public final class Reconciler implements Worker, Ownership {
      * What there is to run under a resource.
      *
      * @param needs what a node must be able to run for it; nothing, for what any node can run
+     * @param prefers what it must be able to run besides, as long as any live node can
      * @param of the attachment and whatever else a worker begins with: one that began with another is stopped
      */
-    public record Job(Set<String> needs, Object of) {}
+    public record Job(Set<String> needs, Set<String> prefers, Object of) {
+
+        /** Makes a job that prefers nobody. */
+        public Job(Set<String> needs, Object of) {
+            this(needs, Set.of(), of);
+        }
+
+        /** Those of some nodes that it is for. */
+        List<Long> among(List<Node> nodes) {
+            List<Node> able = able(nodes, needs);
+            List<Node> better = able(able, prefers);
+            return (better.isEmpty() ? able : better).stream().map(Node::no).toList();
+        }
+
+        private static List<Node> able(List<Node> nodes, Set<String> to) {
+            return nodes.stream().filter(one -> one.children().containsAll(to)).toList();
+        }
+    }
 
     private static final int PASSES_PER_SWEEP = 30;
 
@@ -264,11 +282,7 @@ public final class Reconciler implements Worker, Ownership {
     private static Set<String> desired(Map<String, Job> jobs, List<Node> alive, long node) {
         Set<String> desired = new TreeSet<>();
         jobs.forEach((resource, job) -> {
-            List<Long> able = alive.stream()
-                    .filter(one -> one.children().containsAll(job.needs()))
-                    .map(Node::no)
-                    .toList();
-            if (Placement.owner(resource, able).equals(OptionalLong.of(node))) {
+            if (Placement.owner(resource, job.among(alive)).equals(OptionalLong.of(node))) {
                 desired.add(resource);
             }
         });

@@ -29,6 +29,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two releases that run at once and disagree: about the length of a lease, or about what a child is. In virtual time. */
 class RollingDeployTest {
@@ -279,6 +281,59 @@ class RollingDeployTest {
         time.pass(Duration.ofMinutes(1));
 
         assertThat(next.fanout.rebuilds().latest("c").map(Rebuild::state)).contains(Rebuild.State.CANCELLED);
+    }
+
+    @Test
+    void so_does_one_that_is_called_off_after_a_rollback_to_a_release_without_copies() {
+        Node newer = node().attaches(child("assets").projection(new Copies()));
+        Node older = node().plain();
+        newer.fanout.rebuilds().start("c", Rebuilds.Option.BESIDE);
+        newer.platform.stop();
+
+        older.fanout.rebuilds().cancel("c");
+        time.pass(Duration.ofMinutes(1));
+
+        assertThat(older.fanout.rebuilds().latest("c").map(Rebuild::state)).contains(Rebuild.State.CANCELLED);
+    }
+
+    /** Among so many others, one of these would get the rebuild. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void while_one_node_has_copies_it_is_that_one_which_drops_them(boolean calledOff) {
+        Copies copies = new Copies();
+        Node newer = node().attaches(child("assets").projection(copies));
+        for (int i = 0; i < 8; i++) {
+            node().plain();
+        }
+
+        newer.fanout.rebuilds().start("c", Rebuilds.Option.BESIDE);
+        if (calledOff) {
+            newer.fanout.rebuilds().cancel("c");
+        }
+        time.pass(Duration.ofMinutes(1));
+
+        assertThat(copies.dropped).containsExactly(calledOff ? 1 : 0);
+    }
+
+    @Test
+    void a_copy_that_serves_again_since_its_child_began_anew_on_another_stream_is_not_dropped() {
+        Copies copies = new Copies();
+        Node old = node().attaches(child("north").projection(copies));
+        old.fanout.rebuilds().start("c", Rebuilds.Option.BESIDE);
+        time.pass(MOMENT);
+        assertThat(old.fanout.rebuilds().latest("c").map(Rebuild::state)).contains(Rebuild.State.DROPPING);
+        old.fanout.close();
+
+        Fanout<MemoryTransaction> next = Fanout.builder(database.connect(time.another())).stream(
+                        "assets", s -> s.entities("asset").partitions(16))
+                .build();
+        next.start();
+        next.deleteStream("north");
+        next.children().attach(child("assets").projection(copies));
+        time.pass(Duration.ofMinutes(1));
+
+        assertThat(next.rebuilds().latest("c").map(Rebuild::state)).contains(Rebuild.State.DONE);
+        assertThat(copies.dropped).isEmpty();
     }
 
     @Test
