@@ -25,6 +25,8 @@ public enum Invariant {
     FENCE("a stale token commits nothing"),
     /** A lease is taken only from a node that is dead, gone or has given it back. */
     OWNERSHIP("a lease is taken from no node that is alive"),
+    /** No fence reaches a foreign store. */
+    SILENCE("a node that comes out of a call with its lease run out begins no other under it"),
     /** What can't be taken back is done once for each event, however often a store is rebuilt. */
     REPLAYS("a rebuild says of each event that the child had got before that it is a replay, and of no other"),
     /** A derived store that was made again holds what it would hold had it been there always. */

@@ -6,9 +6,11 @@ import dev.fanout.spi.Leases.Held;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /** Who may write what: the highest token of each resource, whoever holds it, and when nodes raised their counters. */
 final class Owners {
@@ -19,6 +21,9 @@ final class Owners {
     private final Map<String, Holder> holders = new HashMap<>();
     private final Map<Long, List<Long>> beats = new HashMap<>();
     private final Map<Long, Long> leaseNanos = new HashMap<>();
+
+    /** Leases that had run out when a call returned, and were not renewed since. */
+    private final Set<Lease> runOut = new HashSet<>();
 
     private record Holder(long token, long node, long times) {}
 
@@ -33,6 +38,21 @@ final class Owners {
 
     void beat(long node, long now) {
         beats.computeIfAbsent(node, n -> new ArrayList<>()).add(now);
+        runOut.removeIf(lease -> lease.node() == node);
+    }
+
+    /** A foreign store is called. */
+    void calling(Lease lease) {
+        if (runOut.contains(lease)) {
+            verdict.broken(Invariant.SILENCE, lease + " had run out by the end of its last call, and begins another");
+        }
+    }
+
+    /** That call has returned. */
+    void called(Lease lease, long now) {
+        if (!isAlive(lease.node(), now + 1)) {
+            runOut.add(lease);
+        }
     }
 
     void gone(long node) {

@@ -83,8 +83,20 @@ final class SimulatedChild
      */
     @Override
     public List<Outcome> apply(List<Event> slab) {
-        boolean whole = world.random().nextBoolean();
         Driver driver = driverOf(slab.get(0));
+        if (driver == null || process.isKilled()) {
+            return each(slab, driver);
+        }
+        world.model().owners.calling(driver.lease());
+        try {
+            return each(slab, driver);
+        } finally {
+            world.model().owners.called(driver.lease(), world.now());
+        }
+    }
+
+    private List<Outcome> each(List<Event> slab, @Nullable Driver driver) {
+        boolean whole = world.random().nextBoolean();
         List<Outcome> outcomes = new ArrayList<>();
         for (Event event : slab) {
             Outcome outcome = apply(new Call(event, null, driver));
