@@ -82,6 +82,7 @@ final class LeaseTable {
             return Optional.empty();
         }
         journal.put(leases, resource, new Held(resource, OptionalLong.of(node), seen + 1));
+        journal.remove(ended, resource); // after a sweep, tokens begin anew
         return Optional.of(new Lease(resource, node, seen + 1));
     }
 
