@@ -290,12 +290,15 @@ class DrillsTest {
 
             time.passUntil(() -> ended.size() == 1, SOON);
             fanout.rebuilds().start("shelf", Option.BESIDE);
-            time.passUntil(() -> ended.size() == 2, SOON);
+            time.passUntil(() -> shelf.serving == 2, SOON);
         };
         fanout.rebuilds().start("shelf", Option.BESIDE);
-        time.pass(Duration.ofMinutes(1));
-        assertThat(shelf.copy(1).dropped).isTrue();
+        time.passUntil(() -> ended.size() == 1, SOON);
         assertThat(shelf.serving).isEqualTo(2);
+        assertThat(shelf.copy(1).dropped).as("not while that node was at it").isFalse();
+
+        time.passUntil(() -> ended.size() == 2, SOON);
+        assertThat(shelf.copy(1).dropped).isTrue();
     }
 
     @Test
