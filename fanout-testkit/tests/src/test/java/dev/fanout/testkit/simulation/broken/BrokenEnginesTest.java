@@ -6,10 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Optional;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,39 +19,43 @@ class BrokenEnginesTest {
     private static final Logger LOG = LoggerFactory.getLogger(BrokenEnginesTest.class);
     private static final long SEEDS = 1_000;
 
-    static Stream<BrokenEngine> withoutASafeguard() {
-        return Stream.of(BrokenEngine.values()).filter(engine -> !engine.isRegression());
-    }
-
-    static Stream<BrokenEngine> regressions() {
-        return Stream.of(BrokenEngine.values()).filter(BrokenEngine::isRegression);
-    }
+    /** How many are tried where the seed of a fault no longer meets it. */
+    private static final long OTHERS = Long.getLong("fanout.seeds", 3_000);
 
     @ParameterizedTest
-    @MethodSource("withoutASafeguard")
+    @EnumSource
     void each_broken_engine_is_caught_within_a_thousand_seeds(BrokenEngine engine) throws ReflectiveOperationException {
         assertThat(engine.seed()).as("the seed that is tried first").isBetween(0L, SEEDS - 1);
-        assertCaught(engine);
+        assertCaught(engine.change(), engine.seed(), LongStream.range(0, SEEDS));
     }
 
     @ParameterizedTest
-    @MethodSource("regressions")
-    void a_fault_that_was_found_is_found_again_without_its_mending(BrokenEngine engine)
+    @EnumSource
+    void a_fault_that_was_found_is_found_again_without_its_mending(MendedFault fault)
             throws ReflectiveOperationException {
-        assertCaught(engine);
+        LongStream others = LongStream.iterate(0, seed -> seed + 1)
+                .filter(fault::mayBeMetBy)
+                .limit(OTHERS);
+        assertCaught(fault.change(), fault.seed(), others);
     }
 
-    private static void assertCaught(BrokenEngine engine) throws ReflectiveOperationException {
-        LongFunction<Optional<String>> simulation = load(Recompiled.with(engine));
-        assertThat(LongStream.concat(LongStream.of(engine.seed()), LongStream.range(0, SEEDS))
-                        .anyMatch(seed -> isCaught(engine, simulation, seed)))
-                .as("caught by seed %s or one of the first %s", engine.seed(), SEEDS)
+    /** Else a seed that fails for any other reason would count as a find. */
+    @ParameterizedTest
+    @EnumSource
+    void and_its_seed_passes_with_the_mending(MendedFault fault) {
+        assertThat(new OneSeed().apply(fault.seed())).isEmpty();
+    }
+
+    private static void assertCaught(Change change, long first, LongStream others) throws ReflectiveOperationException {
+        LongFunction<Optional<String>> simulation = load(Recompiled.with(change));
+        assertThat(LongStream.concat(LongStream.of(first), others).anyMatch(seed -> isCaught(change, simulation, seed)))
+                .as("%s: caught by seed %s or another", change.sentence(), first)
                 .isTrue();
     }
 
-    private static boolean isCaught(BrokenEngine engine, LongFunction<Optional<String>> simulation, long seed) {
+    private static boolean isCaught(Change change, LongFunction<Optional<String>> simulation, long seed) {
         Optional<String> broken = simulation.apply(seed);
-        broken.ifPresent(invariant -> LOG.info("{}: caught by seed {}: {}", engine, seed, invariant));
+        broken.ifPresent(invariant -> LOG.info("{}: caught by seed {}: {}", change.sentence(), seed, invariant));
         return broken.isPresent();
     }
 

@@ -35,10 +35,10 @@ final class Recompiled extends ClassLoader {
         this.changed = changed;
     }
 
-    static Recompiled with(BrokenEngine engine) {
+    static Recompiled with(Change change) {
         try {
-            String source = Files.readString(sourceOf(engine.source()));
-            return new Recompiled(compile(engine.source(), engine.change(source)));
+            String source = Files.readString(sourceOf(change.source()));
+            return new Recompiled(compile(change.source(), change.applyTo(source)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
