@@ -10,6 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Random sequences of operations on the store in memory and on PostgreSQL, at least two transactions open and interleaved:
@@ -27,6 +29,11 @@ class DifferentialTest {
     /** A long run tells several differences at once, and not all that follow from one. */
     private static final int ENOUGH = 5;
 
+    /** After so many it says how far it is. */
+    private static final int STRETCH = 1_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(DifferentialTest.class);
+
     @Test
     void every_sequence_of_operations_is_answered_alike_in_memory_and_on_postgres(TestDatabase database)
             throws Exception {
@@ -37,6 +44,10 @@ class DifferentialTest {
                 Optional<Difference> found = comparison.run(operations);
                 if (found.isPresent()) {
                     reports.add(report(seed, found.get(), Shrinking.of(operations, comparison), comparison));
+                }
+                long done = seed - SEED + 1;
+                if (done % STRETCH == 0) {
+                    LOG.info("sequences done={} of={} differences={}", done, SEQUENCES, reports.size());
                 }
             }
         }
