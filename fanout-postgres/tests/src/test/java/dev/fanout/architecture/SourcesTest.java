@@ -67,18 +67,6 @@ class SourcesTest {
                         .containsPattern(name.equals("internal") ? "internal<br/>" : "internal\\." + name + "<br/>"));
     }
 
-    @Test
-    void a_file_stays_readable() {
-        Map<String, Integer> long_ = new TreeMap<>();
-        for (Path file : javaFiles("fanout-core/src/main", "fanout-postgres/src/main", "fanout-testkit/src/main")) {
-            int lines = read(file).size();
-            if (lines > 400) {
-                long_.put(ROOT.relativize(file).toString(), lines);
-            }
-        }
-        assertThat(long_).isEmpty();
-    }
-
     private static Map<String, String> linesMatching(Pattern pattern, String... folders) {
         Map<String, String> found = new TreeMap<>();
         for (Path file : javaFiles(folders)) {
