@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32;
 
@@ -17,17 +18,23 @@ record Migration(String version, String script, int checksum) {
     private static final String FOLDER = "migration/";
 
     /** All of them, in order. A file that is in the folder and not here fails a test. */
-    private static final List<String> SCRIPTS = List.of(
-            "V1__outbox_relay_projections.sql",
-            "V2__queues.sql",
-            "V3__claims.sql",
-            "V4__rebuild.sql",
-            "V5__views.sql",
-            "V6__tenants.sql",
-            "V7__rollup.sql");
+    private static final String[] SCRIPTS = {
+        "V1__outbox_relay_projections.sql",
+        "V2__queues.sql",
+        "V3__claims.sql",
+        "V4__rebuild.sql",
+        "V5__views.sql",
+        "V6__tenants.sql",
+        "V7__rollup.sql",
+        // V8
+        // V9
+        // V10
+        // V11
+        // V12
+    };
 
     static List<Migration> all() {
-        return SCRIPTS.stream().map(Migration::of).toList();
+        return Arrays.stream(SCRIPTS).map(Migration::of).toList();
     }
 
     private static Migration of(String script) {
