@@ -17,8 +17,15 @@ import java.util.stream.Stream;
  *     {@link Children#list()} says whose
  * @param deaf whether this process has been unable to listen for longer than {@link LagLimits#late()} although the database answers; it
  *     finds events by polling meanwhile
+ * @param otherChildren each partition of the remaining attached children: those that this process does not declare, and the new
+ *     generations of blue/green rebuilds
  */
-public record Status(List<Lane> lanes, List<Child> children, Optional<Instant> historyFrom, boolean deaf) {
+public record Status(
+        List<Lane> lanes,
+        List<Child> children,
+        Optional<Instant> historyFrom,
+        boolean deaf,
+        List<Child> otherChildren) {
 
     /** What a lag means, by its size and by its direction. */
     public enum State {
@@ -140,6 +147,28 @@ public record Status(List<Lane> lanes, List<Child> children, Optional<Instant> h
     public Status {
         lanes = List.copyOf(lanes);
         children = List.copyOf(children);
+        otherChildren = List.copyOf(otherChildren);
+    }
+
+    /**
+     * Creates a status without other children.
+     *
+     * @param lanes each lane
+     * @param children each partition of each child
+     * @param historyFrom the time before which history was pruned
+     * @param deaf whether the LISTEN connection is lost
+     */
+    public Status(List<Lane> lanes, List<Child> children, Optional<Instant> historyFrom, boolean deaf) {
+        this(lanes, children, historyFrom, deaf, List.of());
+    }
+
+    /**
+     * Returns all attached children, whichever process declares them.
+     *
+     * @return {@link #children()}, then {@link #otherChildren()}
+     */
+    public List<Child> allChildren() {
+        return Stream.concat(children.stream(), otherChildren.stream()).toList();
     }
 
     /**
@@ -163,15 +192,17 @@ public record Status(List<Lane> lanes, List<Child> children, Optional<Instant> h
     }
 
     /**
-     * Returns whether everything moves that has reason to: no lag is stuck, each lane has a relay that looks, and this process is not
-     * {@link #deaf()}.
+     * Returns whether everything moves that has reason to: no lag is stuck, each lane has a relay that polls, and this process is not
+     * {@link #deaf()}. This covers {@linkplain #allChildren() all children}. A child that no live node has been able to run for
+     * the length of a lease is stuck, even if no event waits for it.
      *
      * @return true if nothing stands still. What is parked or lost, and who needs a rebuild, is told by each {@link Child}
      */
     public boolean isHealthy() {
         return !deaf
                 && Stream.concat(
-                                lanes.stream().map(Lane::lag), children.stream().map(Child::lag))
+                                lanes.stream().map(Lane::lag),
+                                allChildren().stream().map(Child::lag))
                         .noneMatch(lag -> lag.state() == State.STUCK);
     }
 

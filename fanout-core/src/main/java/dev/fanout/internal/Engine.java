@@ -89,7 +89,14 @@ public final class Engine<T> {
         this.declaration = Declarations.declaration(parts, platform);
         FanoutListener listener = parts.listener();
         this.monitor = new Monitor(
-                store.distances(), roster::sees, ears::isLost, parts.lagLimits(), parts.settings(), platform, listener);
+                store.distances(),
+                roster::sees,
+                ears::isLost,
+                parts.lagLimits(),
+                parts.settings(),
+                platform,
+                listener,
+                parts.warnings());
         Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
         this.outages = new Outages(platform, backoff, listener);
         this.opening = new Activity(platform, new Opening(), outages);
@@ -274,6 +281,7 @@ public final class Engine<T> {
         inTime &= platform.shutdown(inTime ? Duration.ofNanos(left) : Duration.ZERO);
         inTime &= opener.isDone();
         store.close();
+        parts.warnings().flushAll();
         if (node != null) {
             LOG.info("fanout stopped node={} inTime={}", parts.nodeName(), inTime);
         }

@@ -12,6 +12,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.cursor.Budget;
 import dev.fanout.internal.json.Codecs;
+import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.spi.Limits;
 import dev.fanout.spi.Store;
 import java.time.Duration;
@@ -173,7 +174,8 @@ public final class EngineBuilder<T> {
                 lagLimits,
                 chosen,
                 new SafeListener(listener),
-                name);
+                name,
+                new WarningThrottle(store.platform()::nanoTime));
         children.values().forEach(parts::passing);
         return new Engine<>(store, parts);
     }

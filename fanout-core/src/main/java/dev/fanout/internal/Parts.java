@@ -15,6 +15,7 @@ import dev.fanout.internal.cursor.Budget;
 import dev.fanout.internal.cursor.Passing;
 import dev.fanout.internal.queue.Lines;
 import dev.fanout.internal.queue.Subscriptions;
+import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Queues;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param codec what encodes and decodes documents
  * @param listener who hears of everything
  * @param nodeName this node's name, for people
+ * @param warnings limits warnings that can occur once per entity
  * @param <T> the transaction handle of the store
  */
 public record Parts<T>(
@@ -50,7 +52,8 @@ public record Parts<T>(
         LagLimits lagLimits,
         Codec codec,
         FanoutListener listener,
-        String nodeName) {
+        String nodeName,
+        WarningThrottle warnings) {
 
     /** Copies the collections. */
     public Parts {
@@ -94,6 +97,6 @@ public record Parts<T>(
         }
         int partitions = layout.stream(attachment.stream()).orElseThrow().partitions();
         Subscriptions subscriptions = new Subscriptions(child.name(), store, instanceFilters, codec);
-        return new Lines(attachment, partitions, subscriptions, settings, budget, listener, strange);
+        return new Lines(attachment, partitions, subscriptions, settings, budget, listener, strange, warnings);
     }
 }

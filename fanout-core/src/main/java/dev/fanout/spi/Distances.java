@@ -69,18 +69,41 @@ public interface Distances {
     }
 
     /**
+     * The nodes that can run an attached child, whether or not they are alive.
+     *
+     * @param child the child's name
+     * @param nodes how many stored nodes can run it
+     * @param heartbeats the sum of their numbers and heartbeat counters, which changes while any of them is alive
+     * @param leaseLength the longest of their leases; zero if there are none
+     */
+    record Hosts(String child, int nodes, long heartbeats, Duration leaseLength) {}
+
+    /**
      * All of it.
      *
      * @param lanes the lanes of all streams
      * @param places each partition of each attached child, paused ones too
      * @param historyFrom the latest time before which events of a stream were pruned; empty if none were
+     * @param hosts one entry for each attached child that is not paused
      */
-    record Reading(List<Lane> lanes, List<Place> places, Optional<Instant> historyFrom) {
+    record Reading(List<Lane> lanes, List<Place> places, Optional<Instant> historyFrom, List<Hosts> hosts) {
 
         /** Copies the lists. */
         public Reading {
             lanes = List.copyOf(lanes);
             places = List.copyOf(places);
+            hosts = List.copyOf(hosts);
+        }
+
+        /**
+         * Creates a reading that says nothing about nodes.
+         *
+         * @param lanes the lanes of all streams
+         * @param places each partition of each attached child
+         * @param historyFrom the latest time before which events of a stream were pruned
+         */
+        public Reading(List<Lane> lanes, List<Place> places, Optional<Instant> historyFrom) {
+            this(lanes, places, historyFrom, List.of());
         }
     }
 

@@ -14,6 +14,7 @@ import dev.fanout.spi.LogRecord;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -90,7 +91,8 @@ final class Reports {
         String why = Answers.why(refusal);
         failed.add(new Failed(attachment, partition, why));
         if (failures == 1) {
-            LOG.warn(
+            warnThrottled(
+                    "failed a delivery",
                     "child={} partition={} position={} delivery failed and will be tried again: {}",
                     child,
                     partition,
@@ -146,9 +148,18 @@ final class Reports {
     /** Nothing fails any more. */
     void flows() {
         if (failures > 0) {
-            LOG.warn("child={} partition={} delivers again after attempts={}", child, partition, failures);
+            warnThrottled(
+                    "delivers again",
+                    "child={} partition={} delivers again after attempts={}",
+                    child,
+                    partition,
+                    failures);
             failures = 0;
         }
+    }
+
+    private void warnThrottled(String what, String format, @Nullable Object... arguments) {
+        failed.warnings().warn(LOG, "child=" + child + " " + what, format, arguments);
     }
 
     /** Entities are set aside, durably. */
@@ -156,7 +167,8 @@ final class Reports {
         for (Poison one : parked) {
             LogRecord record = one.record();
             String why = Answers.why(one.refusal());
-            LOG.warn(
+            warnThrottled(
+                    "parked an entity, see children().parked(..)",
                     "child={} partition={} parked {} at version={} after attempts={}: {}",
                     child,
                     partition,

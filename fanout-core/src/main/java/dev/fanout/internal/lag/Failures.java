@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lag;
 
+import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.spi.Distances.Failed;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -9,12 +10,24 @@ import java.util.Map;
 /** What failed last on this node, until it is stored for all to see. Safe for use by many threads. */
 public final class Failures {
 
+    private final WarningThrottle warnings;
     private final Map<Place, Failed> news = new LinkedHashMap<>();
 
     private record Place(int attachment, int partition) {}
 
-    /** Nothing has failed. */
-    public Failures() {}
+    /**
+     * Creates an empty record of failures.
+     *
+     * @param warnings limits the warnings about them
+     */
+    public Failures(WarningThrottle warnings) {
+        this.warnings = warnings;
+    }
+
+    /** {@return what limits the warnings about failures} */
+    public WarningThrottle warnings() {
+        return warnings;
+    }
 
     /**
      * Notes a failure, in the place of the one before.

@@ -9,6 +9,7 @@ import dev.fanout.Status.Lag;
 import dev.fanout.Status.State;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.step.Next;
+import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Distances;
@@ -58,7 +59,9 @@ public final class Monitor implements Worker {
     private final FanoutListener listener;
     private final Duration interval;
     private final long silent;
-    private final Failures failures = new Failures();
+    private final Failures failures;
+    private final HostWatch hosts;
+    private final Duration leaseLength;
     private final Map<String, Trend> trends = new HashMap<>();
     private final Map<Integer, Long> signs = new HashMap<>();
     private final Map<String, State> told = new HashMap<>();
@@ -77,6 +80,7 @@ public final class Monitor implements Worker {
      * @param settings how often relays look and nodes tell of it
      * @param platform the clock
      * @param listener who hears of changes
+     * @param warnings the throttle whose summaries the monitor flushes
      */
     public Monitor(
             Distances distances,
@@ -85,7 +89,11 @@ public final class Monitor implements Worker {
             LagLimits limits,
             Settings settings,
             Platform platform,
-            FanoutListener listener) {
+            FanoutListener listener,
+            WarningThrottle warnings) {
+        this.failures = new Failures(warnings);
+        this.leaseLength = settings.leaseLength();
+        this.hosts = new HostWatch(leaseLength);
         this.distances = distances;
         this.known = known;
         this.deafness = new Deafness(cutOff, limits.late());
@@ -116,6 +124,7 @@ public final class Monitor implements Worker {
      */
     @Override
     public Next step() {
+        failures.warnings().flush();
         try {
             look();
             return Next.after(interval);
@@ -130,7 +139,8 @@ public final class Monitor implements Worker {
             distances.failed(news);
             failures.stored(news);
         }
-        Map<String, Lag> lags = lags(read());
+        Status status = read();
+        Map<String, Lag> lags = lags(status.lanes(), status.children());
         tellOver(lags.keySet());
         Map<String, Lag> stuck = new TreeMap<>();
         Map<String, Lag> moving = new TreeMap<>();
@@ -187,18 +197,31 @@ public final class Monitor implements Worker {
     private synchronized Status judge(Reading reading) {
         // not from before the reading: of two that ask at once, either may be answered first
         long now = platform.nanoTime();
+        Set<String> unowned = hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now);
         Status status = new Status(
                 reading.lanes().stream().map(lane -> judge(lane, now)).toList(),
                 reading.places().stream()
                         .filter(known)
-                        .map(place -> judge(place, now))
+                        .map(place -> judge(place, unowned, now))
                         .toList(),
                 reading.historyFrom(),
-                deafness.judge(now));
-        Set<String> there = lags(status).keySet();
+                deafness.judge(now),
+                reading.places().stream()
+                        .filter(known.negate())
+                        .map(place -> judge(place, unowned, now))
+                        .toList());
+        Set<String> there = lags(status.lanes(), status.allChildren()).keySet();
         trends.keySet().retainAll(there);
         stands.keySet().retainAll(there);
         return status;
+    }
+
+    /** A child that this process declares is exempt: the process may be about to start and deliver the backlog. */
+    private boolean isOverdue(Reading reading, String child) {
+        return reading.places().stream()
+                .anyMatch(place -> place.child().equals(child)
+                        && !known.test(place)
+                        && place.age().compareTo(leaseLength) > 0);
     }
 
     private Status.Lane judge(Lane lane, long now) {
@@ -217,7 +240,8 @@ public final class Monitor implements Worker {
         return now - signs.computeIfAbsent(lane.lane(), first -> now) < silent;
     }
 
-    private Status.Child judge(Place place, long now) {
+    private Status.Child judge(Place place, Set<String> unowned, long now) {
+        Lag lag = lag(place, now);
         Counts counts = place.cursor().counts();
         return new Status.Child(
                 place.child(),
@@ -232,7 +256,7 @@ public final class Monitor implements Worker {
                 counts.discarded(),
                 counts.lost(),
                 place.needsRebuild(),
-                lag(place, now),
+                unowned.contains(place.child()) ? new Lag(lag.events(), lag.age(), State.STUCK) : lag,
                 place.apply(),
                 place.failure(),
                 place.drill());
@@ -271,10 +295,10 @@ public final class Monitor implements Worker {
         return trends.computeIfAbsent(resource, first -> new Trend(limits));
     }
 
-    private static Map<String, Lag> lags(Status status) {
+    private static Map<String, Lag> lags(List<Status.Lane> lanes, List<Status.Child> children) {
         return Stream.concat(
-                        status.lanes().stream().map(lane -> Map.entry(resource(lane.lane()), lane.lag())),
-                        status.children().stream()
+                        lanes.stream().map(lane -> Map.entry(resource(lane.lane()), lane.lag())),
+                        children.stream()
                                 .map(child -> Map.entry(resource(child.child(), child.partition()), child.lag())))
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }

@@ -4,9 +4,11 @@ package dev.fanout.internal.queue;
 import dev.fanout.FanoutListener;
 import dev.fanout.Queue.State;
 import dev.fanout.internal.step.Cause;
+import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.spi.Queues.Behind;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,8 +20,10 @@ final class LineReports {
     private final String queue;
     private final int partition;
     private final FanoutListener listener;
+    private final WarningThrottle warnings;
 
-    LineReports(String queue, int partition, FanoutListener listener) {
+    LineReports(String queue, int partition, FanoutListener listener, WarningThrottle warnings) {
+        this.warnings = warnings;
         this.queue = queue;
         this.partition = partition;
         this.listener = listener;
@@ -34,7 +38,8 @@ final class LineReports {
                 LOG.debug("queue={} instance={} is saturated at position={}", queue, one, behind.position());
                 listener.instanceSaturated(queue, one.tenant(), one.id());
             } else if (behind.state() == State.FAILING && behind.attempts() == 1) {
-                LOG.warn(
+                warnThrottled(
+                        "has an instance whose filter function fails",
                         "queue={} partition={} instance={} waits, since its function fails for all: {}",
                         queue,
                         partition,
@@ -49,7 +54,8 @@ final class LineReports {
         listener.instanceFailed(queue, one.tenant(), one.id(), failure.attempts(), failure.cause());
         if (failure.parked()) {
             String why = Cause.text(failure.cause());
-            LOG.warn(
+            warnThrottled(
+                    "parked an entity for an instance, see Queue.parked(..)",
                     "queue={} partition={} instance={} parked entity={} version={} after attempts={}, since its function fails;"
                             + " requeue or discard it by Queue.parked(..): {}",
                     queue,
@@ -63,10 +69,15 @@ final class LineReports {
         }
     }
 
+    private void warnThrottled(String what, String format, @Nullable Object... arguments) {
+        warnings.warn(LOG, "queue=" + queue + " " + what, format, arguments);
+    }
+
     /** Records were removed before some had caught up with them. */
     void lost(Map<Long, Long> lost, Subscriptions subscriptions) {
         new TreeMap<>(lost).forEach((instance, records) -> {
-            LOG.warn(
+            warnThrottled(
+                    "lost records for an instance",
                     "queue={} partition={} instance={} lost={} records had been removed before it caught up with them",
                     queue,
                     partition,

@@ -9,6 +9,7 @@ import dev.fanout.internal.cursor.Handler;
 import dev.fanout.internal.cursor.Ledger;
 import dev.fanout.internal.cursor.Passing;
 import dev.fanout.internal.cursor.Sources;
+import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Platform;
 
@@ -22,6 +23,7 @@ import dev.fanout.spi.Platform;
  * @param budget how much may be read at once
  * @param listener who hears of instances that get nothing
  * @param strange hears that instances filter by functions that are not registered here
+ * @param warnings limits warnings that can occur once per entity or instance
  */
 public record Lines(
         Attachment attachment,
@@ -30,7 +32,8 @@ public record Lines(
         Settings settings,
         Budget budget,
         FanoutListener listener,
-        Runnable strange)
+        Runnable strange,
+        WarningThrottle warnings)
         implements Delivery.Maker {
 
     @Override

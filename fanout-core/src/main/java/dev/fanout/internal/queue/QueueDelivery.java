@@ -101,7 +101,8 @@ final class QueueDelivery<T> implements Delivery<T> {
         this.troubles = new Troubles(lines, ledger.partition(), queues.blocks(), backoff, platform);
         this.pace = new Pace(lines.budget(), FIRST_SLAB);
         this.room = new Room(queues, lines.partitions());
-        this.reports = new LineReports(lines.attachment().child(), ledger.partition(), lines.listener());
+        this.reports =
+                new LineReports(lines.attachment().child(), ledger.partition(), lines.listener(), lines.warnings());
     }
 
     /** MUST come after the events were read: who registered before they were published is then among the instances. */

@@ -47,6 +47,7 @@ public final class PostgresDistances implements Distances {
                 ResultSet row = Answers.of(statement).skip(1).rows()) {
             List<Lane> lanes = new ArrayList<>();
             List<Place> places = new ArrayList<>();
+            List<Hosts> hosts = new ArrayList<>();
             Optional<Instant> historyFrom = Optional.empty();
             while (row.next()) {
                 if (row.getString("child") == null) {
@@ -55,9 +56,12 @@ public final class PostgresDistances implements Distances {
                             .map(EventRows::instant);
                 } else {
                     places.add(place(row));
+                    if (row.getInt("no") == 0 && !row.getBoolean("paused")) {
+                        hosts.add(hosts(row));
+                    }
                 }
             }
-            return new Reading(lanes, places, historyFrom);
+            return new Reading(lanes, places, historyFrom, hosts);
         }
     }
 
@@ -85,6 +89,11 @@ public final class PostgresDistances implements Distances {
                 failure(row),
                 drill(row),
                 new OfHistory(row.getLong("unfilled"), row.getLong("examined"), row.getLong("parked_of_history")));
+    }
+
+    private static Hosts hosts(ResultSet row) throws SQLException {
+        return new Hosts(
+                row.getString("child"), row.getInt("nodes"), row.getLong("heartbeats"), orZero(row, "lease_length"));
     }
 
     private static Counts counts(ResultSet row) throws SQLException {

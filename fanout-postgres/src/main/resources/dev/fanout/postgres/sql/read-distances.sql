@@ -3,8 +3,9 @@
 -- Parameters: none
 -- Returns for a lane: a null child, its number, waiting, age, silence, asleep and relay of the view backlog, and the latest time before which
 --   history was pruned, which all lanes share; for a child's partition: the
---   columns of the view progress, with what failed last and what the last drill came to. Times in microseconds.
--- Reads: the views backlog and progress, which say by what index; failure by primary key; rebuild by rebuild_child_key; pruned, a row for each stream · Locks: nothing
+--   columns of the view progress, with what failed last and what the last drill came to, and the nodes that can run the child. Times in microseconds.
+-- Reads: the views backlog and progress, which say by what index; failure by primary key; rebuild by rebuild_child_key; pruned, a row for each stream;
+--   attachment by primary key; node (small) · Locks: nothing
 -- MUST follow plan-by-index.sql: with many children it looks expensive, and would be compiled for seconds each time.
 select null::text as child, null::text as stream, b.lane as no, b.waiting as due,
        (extract(epoch from b.age) * 1000000)::bigint as age,
@@ -15,7 +16,8 @@ select null::text as child, null::text as stream, b.lane as no, b.waiting as due
        false as needs_rebuild, null::bigint as failed_at, null::text as cause,
        null::bigint as drilled_at, null::text as difference,
        (select (extract(epoch from max(u.before)) * 1000000)::bigint from ${schema}.pruned u) as history_from,
-       0 as parked_of_history, 0 as unfilled, 0 as examined
+       0 as parked_of_history, 0 as unfilled, 0 as examined,
+       false as paused, 0 as nodes, 0 as heartbeats, null::bigint as lease_length
   from ${schema}.backlog b
 union all
 select p.child, p.stream_name, p.partition, p.due - p.position,
@@ -23,7 +25,16 @@ select p.child, p.stream_name, p.partition, p.due - p.position,
        p.head, p.step, p.position, p.applied, p.gated, p.skipped, p.filtered, p.parked, p.discarded, p.lost,
        p.needs_rebuild, (extract(epoch from f.failed_at) * 1000000)::bigint, f.cause,
        (extract(epoch from r.ended_at) * 1000000)::bigint, r.cause, null,
-       p.parked_of_history, p.unfilled, p.examined
+       p.parked_of_history, p.unfilled, p.examined,
+       a.paused, h.nodes, h.heartbeats, h.lease_length
   from ${schema}.progress p
+  join ${schema}.attachment a on a.no = p.attachment
+ -- a node lists "child" if it can run the child, and "child@" if it can also run generations after the first
+ cross join lateral (select count(*) as nodes, coalesce(sum(n.id + n.heartbeat), 0)::bigint as heartbeats,
+                            (extract(epoch from max(n.lease_length)) * 1000000)::bigint as lease_length
+                       from ${schema}.node n
+                      where split_part(a.child, '@', 1)
+                            || case when a.generation > 0 and a.kind not in ('QUEUE', 'STREAM') then '@' else '' end
+                            = any (n.children)) h
   left join ${schema}.failure f on f.attachment = p.attachment and f.partition = p.partition
   left join ${schema}.rebuild r on r.child = p.child and r.form = 'DRILL' and r.state = 'DONE' and r.ended_at > p.attached_at

@@ -2,11 +2,13 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.fanout.Status;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Distances.Failed;
+import dev.fanout.spi.Distances.Hosts;
 import dev.fanout.spi.Distances.Lane;
 import dev.fanout.spi.Distances.OfHistory;
 import dev.fanout.spi.Distances.Place;
@@ -15,6 +17,7 @@ import dev.fanout.spi.Lease;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +36,30 @@ abstract class DistanceContract<T> extends RebuiltScene<T> {
                 .hasSize(4)
                 .allSatisfy(place -> assertThat(place.head() + place.due()).isZero())
                 .allSatisfy(place -> assertThat(place.age()).isZero());
+    }
+
+    @Test
+    void a_reading_counts_the_nodes_that_can_run_each_child_that_is_not_paused() {
+        assumeFalse(store.distances().read().hosts().isEmpty(), "the store does not report hosts");
+        long node = store.leases().join("host", Duration.ofMinutes(7), Set.of("search"));
+        Hosts before = hosts("search");
+        store.leases().beat(node);
+
+        Hosts after = hosts("search");
+        assertThat(after.leaseLength()).isEqualTo(Duration.ofMinutes(7));
+        assertThat(after.heartbeats()).isEqualTo(before.heartbeats() + 1);
+        store.leases().remove(node);
+        assertThat(hosts("search").nodes()).isEqualTo(before.nodes() - 1);
+
+        store.attachments().pause("search", true);
+        assertThat(store.distances().read().hosts()).extracting(Hosts::child).containsExactly("table");
+    }
+
+    private Hosts hosts(String child) {
+        return store.distances().read().hosts().stream()
+                .filter(hosts -> hosts.child().equals(child))
+                .findFirst()
+                .orElseThrow();
     }
 
     @Test

@@ -13,6 +13,7 @@ import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Stream;
+import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.memory.LogTable.Row;
 import dev.fanout.testkit.memory.RebuildTable.Run;
@@ -50,8 +51,29 @@ final class MemoryDistances implements Distances {
                             .filter(child -> child.state() != State.DETACHED)
                             .flatMap(child -> places(child, now))
                             .toList(),
-                    database.rebuilds.pruned().values().stream().max(Comparator.naturalOrder()));
+                    database.rebuilds.pruned().values().stream().max(Comparator.naturalOrder()),
+                    database.layout.layout().attachments().stream()
+                            .filter(child -> !child.paused())
+                            .map(this::hosts)
+                            .toList());
         });
+    }
+
+    private Hosts hosts(Attachment child) {
+        boolean generations =
+                child.generation() > 0 && !List.of("QUEUE", "STREAM").contains(child.kind());
+        String ability = generations ? child.declared() + "@" : child.declared();
+        List<Node> nodes = database.leases.nodes().stream()
+                .filter(node -> node.children().contains(ability))
+                .toList();
+        return new Hosts(
+                child.child(),
+                nodes.size(),
+                nodes.stream().mapToLong(node -> node.no() + node.heartbeat()).sum(),
+                nodes.stream()
+                        .map(Node::leaseLength)
+                        .max(Comparator.naturalOrder())
+                        .orElse(Duration.ZERO));
     }
 
     private Lane lane(int lane, Instant now) {

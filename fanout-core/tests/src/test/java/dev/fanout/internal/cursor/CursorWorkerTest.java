@@ -18,6 +18,7 @@ import dev.fanout.internal.node.Ownership;
 import dev.fanout.internal.step.Activity;
 import dev.fanout.internal.step.Backoff;
 import dev.fanout.internal.step.Outages;
+import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
@@ -305,7 +306,7 @@ class CursorWorkerTest {
                         listener,
                         new Owner(),
                         new Waits(),
-                        new Failures(),
+                        new Failures(new WarningThrottle(platform::nanoTime)),
                         (child, why) -> {},
                         platform),
                 () -> activity[0].signal());

@@ -10,6 +10,7 @@ import dev.fanout.Outcome;
 import dev.fanout.internal.TestPlatform;
 import dev.fanout.internal.await.Waits;
 import dev.fanout.internal.lag.Failures;
+import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import java.time.Duration;
@@ -42,7 +43,7 @@ class HandlerTest {
                 0,
                 new Listener(),
                 new Waits(),
-                new Failures(),
+                new Failures(new WarningThrottle(platform::nanoTime)),
                 (child, why) -> {});
     }
 
