@@ -4,6 +4,7 @@ package dev.fanout.testkit;
 import dev.fanout.testkit.internal.Launcher;
 import dev.fanout.testkit.internal.PostgresBinaries;
 import dev.fanout.testkit.internal.PostgresProcess;
+import dev.fanout.testkit.internal.PostgresSource;
 import dev.fanout.testkit.internal.ScratchDirectory;
 import dev.fanout.testkit.internal.SharedMemory;
 import dev.fanout.testkit.internal.Signal;
@@ -38,9 +39,10 @@ public final class EmbeddedPostgres implements PostgresServer {
     private volatile int port;
     private volatile @Nullable PostgresProcess process;
 
-    private EmbeddedPostgres(Launcher launcher, ScratchDirectory scratch, Map<String, String> settings) {
+    private EmbeddedPostgres(
+            Launcher launcher, PostgresBinaries binaries, ScratchDirectory scratch, Map<String, String> settings) {
         this.launcher = launcher;
-        this.binaries = PostgresBinaries.find(launcher);
+        this.binaries = binaries;
         this.scratch = scratch;
         this.settings = settings;
     }
@@ -263,6 +265,7 @@ public final class EmbeddedPostgres implements PostgresServer {
         private final Map<String, String> settings = new LinkedHashMap<>(Map.of("max_connections", "200"));
         private Durability durability = Durability.NONE;
         private @Nullable Path directory;
+        private @Nullable Path bin = PostgresSource.installedBinaries().orElse(null);
         private boolean standby;
 
         private Builder() {}
@@ -301,6 +304,19 @@ public final class EmbeddedPostgres implements PostgresServer {
         }
 
         /**
+         * Runs the programs of an installed PostgreSQL instead of those on the class path, which are built without JIT.
+         * The server still gets its own data directory and port. The default is the directory in the system property
+         * {@code fanout.test.postgres.bin} or the environment variable {@code FANOUT_TEST_POSTGRES_BIN}, if either is set.
+         *
+         * @param bin the directory that contains {@code postgres} and {@code initdb}, such as {@code /usr/lib/postgresql/17/bin}
+         * @return this builder
+         */
+        public Builder binaries(Path bin) {
+            this.bin = Objects.requireNonNull(bin, "bin");
+            return this;
+        }
+
+        /**
          * Makes it a hot standby: it repeats all that another server of this class has written since its first start, and can
          * only be read until {@code select pg_promote()} makes it a primary.
          *
@@ -321,9 +337,11 @@ public final class EmbeddedPostgres implements PostgresServer {
          */
         public EmbeddedPostgres start() {
             Launcher launcher = Launcher.forPostgres();
+            PostgresBinaries binaries =
+                    bin == null ? PostgresBinaries.find(launcher) : PostgresBinaries.installed(bin, launcher);
             ScratchDirectory scratch = scratch(launcher);
             try {
-                EmbeddedPostgres server = new EmbeddedPostgres(launcher, scratch, allSettings());
+                EmbeddedPostgres server = new EmbeddedPostgres(launcher, binaries, scratch, allSettings());
                 server.open(standby);
                 return server;
             } catch (RuntimeException e) {

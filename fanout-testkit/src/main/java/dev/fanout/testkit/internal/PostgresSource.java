@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.internal;
 
+import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -30,11 +31,17 @@ public record PostgresSource(Kind kind, String value) {
     private static final String URL = "fanout.test.jdbcUrl";
     private static final String SOURCE = "fanout.test.postgres";
     private static final String IMAGE = "fanout.test.postgres.image";
+    private static final String BIN = "fanout.test.postgres.bin";
     private static final String DEFAULT_IMAGE = "postgres:17";
 
     /** The source that this run's properties and environment choose; a daemon is only asked for if it matters. */
     public static PostgresSource chosen() {
         return choose(System.getProperties(), System.getenv(), DockerDaemon::isUsable);
+    }
+
+    /** The directory of installed programs that this run's properties or environment name for embedded servers. */
+    public static Optional<Path> installedBinaries() {
+        return new Settings(System.getProperties(), System.getenv()).bin().map(Path::of);
     }
 
     static PostgresSource choose(Properties properties, Map<String, String> environment, BooleanSupplier docker) {
@@ -47,7 +54,7 @@ public record PostgresSource(Kind kind, String value) {
         Kind kind = switch (source.toLowerCase(Locale.ROOT)) {
             case "docker" -> Kind.DOCKER;
             case "embedded" -> Kind.EMBEDDED;
-            case "auto" -> docker.getAsBoolean() ? Kind.DOCKER_OR_EMBEDDED : Kind.EMBEDDED;
+            case "auto" -> settings.bin().isEmpty() && docker.getAsBoolean() ? Kind.DOCKER_OR_EMBEDDED : Kind.EMBEDDED;
             default ->
                 throw new IllegalStateException(SOURCE + " is '" + source + "'; it may be auto, docker or embedded.");
         };
@@ -58,6 +65,10 @@ public record PostgresSource(Kind kind, String value) {
     }
 
     private record Settings(Properties properties, Map<String, String> environment) {
+
+        Optional<String> bin() {
+            return find(BIN, "FANOUT_TEST_POSTGRES_BIN");
+        }
 
         Optional<String> find(String property, String variable) {
             return Optional.ofNullable(properties.getProperty(property))

@@ -44,6 +44,13 @@ class EmbeddedPostgresTest {
     }
 
     @Test
+    void refuses_a_bin_directory_without_a_server(@TempDir Path empty) {
+        assertThatThrownBy(() -> EmbeddedPostgres.builder().binaries(empty).start())
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining(empty + " does not contain the programs postgres and initdb");
+    }
+
+    @Test
     void acknowledged_rows_survive_a_kill_and_the_port_stays() {
         try (TestDatabase database = SERVER.createDatabase()) {
             int port = SERVER.port();
