@@ -53,6 +53,8 @@
     <!-- what the default run leaves to the profile long: tests with this tag, and the bug checker on the example and on code that only tests run -->
     <excludedGroups>long</excludedGroups>
     <errorprone.excluded>-XepExcludedPaths:.*[/\\]dev[/\\]fanout[/\\](benchmarks|examples|testkit[/\\](contract|memory|simulation))[/\\].*</errorprone.excluded>
+    <!-- Error Prone on test sources. The default build runs only the checks that find tests that cannot fail. -->
+    <errorprone.tests>-XepDisableAllChecks -Xep:CheckReturnValue -Xep:MissingFail -Xep:TryFailThrowable -Xep:DeadException -Xep:UnusedMethod</errorprone.tests>
 
     <slf4j.version>2.0.17</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -95,8 +97,10 @@
     <!-- 1.9 needs Maven 3.9 -->
     <plugin.flatten.version>1.7.3</plugin.flatten.version>
     <plugin.install.version>3.1.4</plugin.install.version>
+    <plugin.japicmp.version>0.27.0</plugin.japicmp.version>
     <plugin.jar.version>3.5.1</plugin.jar.version>
     <plugin.javadoc.version>3.12.0</plugin.javadoc.version>
+    <plugin.properties.version>1.3.1</plugin.properties.version>
     <plugin.resources.version>3.4.0</plugin.resources.version>
     <plugin.site.version>3.21.0</plugin.site.version>
     <plugin.source.version>3.4.0</plugin.source.version>
@@ -365,7 +369,7 @@
                   <arg>-Werror</arg>
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode -XepDisableAllChecks -Xep:CheckReturnValue -Xep:MissingFail -Xep:TryFailThrowable -Xep:DeadException -Xep:UnusedMethod</arg>
+                  <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode ${errorprone.tests}</arg>
                 </compilerArgs>
               </configuration>
             </execution>
@@ -472,7 +476,86 @@
         <groups>long</groups>
         <excludedGroups/>
         <errorprone.excluded/>
+        <!-- All of Error Prone, without NullAway, on every test source that .mvn/legacy-tests.properties does not list. -->
+        <errorprone.tests>-XepDisableWarningsInGeneratedCode -Xep:NullAway:OFF -XepExcludedPaths:.*/(${legacy.tests})</errorprone.tests>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>properties-maven-plugin</artifactId>
+            <version>${plugin.properties.version}</version>
+            <executions>
+              <execution>
+                <id>legacy-tests</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>read-project-properties</goal>
+                </goals>
+                <configuration>
+                  <files>
+                    <file>${maven.multiModuleProjectDirectory}/.mvn/legacy-tests.properties</file>
+                  </files>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!--
+      Fails the build on a binary- or source-incompatible change outside the internal packages. Active in every module
+      that has a baseline, which .ci/write-api-baseline writes. The report is in the module's target/japicmp.
+    -->
+    <profile>
+      <id>api-compatibility</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/api/released.jar</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.github.siom79.japicmp</groupId>
+            <artifactId>japicmp-maven-plugin</artifactId>
+            <version>${plugin.japicmp.version}</version>
+            <executions>
+              <execution>
+                <id>api-compatibility</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>cmp</goal>
+                </goals>
+              </execution>
+            </executions>
+            <configuration>
+              <oldVersion>
+                <file>
+                  <path>${project.basedir}/src/api/released.jar</path>
+                </file>
+              </oldVersion>
+              <newVersion>
+                <file>
+                  <path>${project.build.directory}/${project.build.finalName}.jar</path>
+                </file>
+              </newVersion>
+              <skipHtmlReport>true</skipHtmlReport>
+              <skipMarkdownReport>true</skipMarkdownReport>
+              <skipXmlReport>true</skipXmlReport>
+              <parameter>
+                <accessModifier>protected</accessModifier>
+                <onlyModified>true</onlyModified>
+                <excludes>
+                  <exclude>*.internal</exclude>
+                </excludes>
+                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+              </parameter>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- a test that is asked for by its name runs, however long it is -->
     <profile>
@@ -518,6 +601,8 @@
       <id>run</id>
       <properties>
         <enforcer.skip>true</enforcer.skip>
+        <!-- This profile leaves most of the testkit uncompiled. -->
+        <japicmp.skip>true</japicmp.skip>
       </properties>
       <!-- without the bug checkers, which take most of a compilation; in a folder of its own, so that no other build skips them -->
       <build>
