@@ -4,6 +4,8 @@ package dev.fanout.postgres.internal;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
@@ -16,6 +18,13 @@ import java.util.zip.CRC32;
 record Migration(String version, String script, int checksum) {
 
     private static final String FOLDER = "migration/";
+
+    /** The migration whose definition of {@code timeline()} works on every server. */
+    private static final String TIMELINE_FALLBACK = "V12__timeline_fallback.sql";
+
+    /** V1's definition, which V1 calls at once and which fails where the server refuses the WAL functions. */
+    private static final Pattern FIRST_TIMELINE =
+            Pattern.compile("create function \\S+\\.timeline\\(.*?\\$\\$;", Pattern.DOTALL);
 
     /** All of them, in order. A file that is in the folder and not here fails a test. */
     private static final String[] SCRIPTS = {
@@ -31,6 +40,7 @@ record Migration(String version, String script, int checksum) {
         // V10
         // V11
         // V12
+        TIMELINE_FALLBACK,
     };
 
     static List<Migration> all() {
@@ -42,6 +52,20 @@ record Migration(String version, String script, int checksum) {
         CRC32 crc = new CRC32();
         Statements.raw(FOLDER + script).lines().forEach(line -> crc.update(line.getBytes(StandardCharsets.UTF_8)));
         return new Migration(version, script, (int) crc.getValue());
+    }
+
+    /**
+     * Returns the SQL to run. For V1 this differs from the file, whose checksum existing databases have recorded and which
+     * therefore cannot change: the later definition of {@code timeline()} takes the place of the first.
+     */
+    String sql(Statements statements) {
+        String text = statements.text(path());
+        if (!script.equals(SCRIPTS[0])) {
+            return text;
+        }
+        return FIRST_TIMELINE
+                .matcher(text)
+                .replaceFirst(Matcher.quoteReplacement(statements.text(FOLDER + TIMELINE_FALLBACK)));
     }
 
     /** The file's name as words, as Flyway keeps it. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class MigrationConnections implements DataSource {
 
     /** A migration may wait long for another process's, and rewrite tables. */
-    private static final Duration ANSWER = Duration.ofMinutes(10);
+    static final Duration ANSWER = Duration.ofMinutes(10);
 
     private final Database database;
 

@@ -8,31 +8,33 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Stream;
-import javax.sql.DataSource;
-import org.flywaydb.core.Flyway;
-import org.flywaydb.core.api.FlywayException;
-import org.jspecify.annotations.Nullable;
+import java.util.ServiceConfigurationError;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Brings the schema to this release, or finds that it is.
+ * Brings the schema to this release, or checks that it is current.
  *
- * <p>The history is compared by one query first, so that a start that has nothing to do needs no more rights and no more
- * connections than any other statement. Only where something is missing does Flyway come in: with its own schema, history
- * and location, and nothing of the application's configuration. Processes that start at once wait for each other on
- * advisory locks of the transaction: ours around the schema, Flyway's around the history.
+ * <p>One query compares the history first, so a start with nothing to do needs no extra privileges or connections and loads
+ * no Flyway class. This class must therefore name no Flyway type; {@link FlywayMigrator} holds them all.
+ *
+ * <p>V1 is always applied directly, because its text is adjusted (see {@link Migration#sql}) while its recorded checksum is
+ * not. Flyway applies the later migrations. Where Flyway is absent or cannot load its PostgreSQL support, they are applied
+ * directly too, in one transaction and with the history rows that Flyway would write. Processes that start together wait
+ * for each other on transaction-level advisory locks.
  */
 final class Migrations {
 
-    private static final String HISTORY = "flyway_schema_history";
-    private static final String LOCATION = "classpath:dev/fanout/postgres/migration";
+    static final String HISTORY = "flyway_schema_history";
 
-    /** How many causes are looked at: a chain of them may go in circles. */
-    private static final int DEEPEST = 100;
+    private static final Logger LOG = LoggerFactory.getLogger(Migrations.class);
+
+    private static final String OWN_SCHEMA =
+            ": fanout needs a schema of its own. Remove the call of schema(..) to use the default, fanout, or name a schema"
+                    + " that is empty or does not exist yet";
 
     private final Database database;
     private final MigrationMode mode;
@@ -57,15 +59,52 @@ final class Migrations {
         if (done.size() == wanted.size()) {
             return;
         }
+        if (done.isEmpty()) {
+            refuseForeignObjects();
+        }
         if (mode == MigrationMode.VALIDATE) {
             throw new StartRefusedException("schema " + schema() + " has " + done.size() + " of the " + wanted.size()
-                    + " migrations of this release, and the mode is VALIDATE: let a DBA run the script of"
-                    + " PostgresStore.script(), or use MigrationMode.MIGRATE");
+                    + " migrations of this release, and the mode is VALIDATE: let a DBA run the script of "
+                    + scriptFor(done) + ", or use MigrationMode.MIGRATE");
         }
-        migrate(server);
+        try {
+            migrate(server, wanted, done.isEmpty());
+        } catch (StartRefusedException e) {
+            throw e;
+        } catch (FanoutException e) {
+            if (!done.isEmpty() && e.getCause() instanceof SQLException sql && SqlFailures.forbidden(sql)) {
+                throw new StartRefusedException(
+                        "schema " + schema() + " needs an upgrade, which role " + server.role() + " may not run ("
+                                + SqlFailures.reason(sql) + "): start once as the schema's owner, or let a DBA run the"
+                                + " script of " + scriptFor(done),
+                        e);
+            }
+            throw Rights.orElse(database, server.role(), e);
+        }
+    }
+
+    private String scriptFor(List<Done> done) {
+        return done.isEmpty()
+                ? "PostgresStore.script()"
+                : "PostgresStore.upgradeScript(\"" + schema() + "\", " + done.get(done.size() - 1).version() + ")";
+    }
+
+    private void refuseForeignObjects() {
+        List<String> found = database.sessions()
+                .autocommit(
+                        "checking that schema " + schema() + " is empty",
+                        connection -> new SchemaChecks(database).column(connection, "foreign-objects"));
+        if (!found.isEmpty()) {
+            throw new StartRefusedException(
+                    "schema " + schema() + " already holds other objects, such as " + String.join(", ", found) + OWN_SCHEMA);
+        }
     }
 
     private void compare(List<Migration> wanted, List<Done> done) {
+        if (!done.isEmpty() && !done.get(0).script().equals(wanted.get(0).script())) {
+            throw new StartRefusedException("schema " + schema() + " holds another application's Flyway history, which"
+                    + " begins with " + done.get(0).script() + OWN_SCHEMA);
+        }
         if (done.size() > wanted.size()) {
             Done newest = done.get(done.size() - 1);
             throw new StartRefusedException("schema " + schema() + " is at version " + newest.version()
@@ -112,58 +151,49 @@ final class Migrations {
         return done;
     }
 
-    private void migrate(Server server) {
+    private void migrate(Server server, List<Migration> wanted, boolean fresh) {
+        if (fresh) {
+            applyDirectly(server, wanted, 1);
+        }
+        if (!migrateWithFlyway()) {
+            applyDirectly(server, wanted, wanted.size());
+        }
+    }
+
+    /** Returns false if Flyway is unusable in this application. */
+    private boolean migrateWithFlyway() {
         try {
-            if (!server.hasSchema()) {
-                database.sessions().transaction("creating schema " + schema(), this::createSchema);
+            if (FlywayMigrator.hasPlugins()) {
+                new FlywayMigrator(database).migrate();
+                return true;
             }
-            flyway().migrate();
-        } catch (FlywayException e) {
-            throw translate(server, e);
-        } catch (FanoutException e) {
-            throw Rights.orElse(database, server.role(), e);
+            LOG.info("Flyway's PostgreSQL support is not registered; migrating schema {} without Flyway", schema());
+        } catch (LinkageError | ServiceConfigurationError e) {
+            LOG.info("Flyway cannot be loaded ({}); migrating schema {} without Flyway", e.toString(), schema());
         }
+        return false;
     }
 
-    private boolean createSchema(Connection connection) throws SQLException {
-        try (PreparedStatement create =
-                connection.prepareStatement(database.statements().get("create-schema"))) {
-            return create.execute();
-        }
-    }
-
-    private Flyway flyway() {
-        DataSource connections = new MigrationConnections(database);
-        return Flyway.configure(Migrations.class.getClassLoader())
-                .dataSource(connections)
-                .schemas(database.schema().value())
-                .defaultSchema(database.schema().value())
-                .createSchemas(false)
-                .table(HISTORY)
-                .locations(LOCATION)
-                .failOnMissingLocations(true)
-                .placeholders(Map.of("schema", database.schema().quoted()))
-                .cleanDisabled(true)
-                .loggers("slf4j")
-                .load();
-    }
-
-    private RuntimeException translate(Server server, FlywayException failure) {
-        SQLException sql = sqlCause(failure);
-        if (sql == null) {
-            return new StartRefusedException(
-                    "schema " + schema() + " can't be migrated: " + failure.getMessage(), failure);
-        }
-        return Rights.orElse(database, server.role(), SqlFailures.of("migrating schema " + schema(), sql));
-    }
-
-    private static @Nullable SQLException sqlCause(Throwable failure) {
-        return Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
-                .limit(DEEPEST)
-                .filter(SQLException.class::isInstance)
-                .map(SQLException.class::cast)
-                .findFirst()
-                .orElse(null);
+    /** Applies those of the first {@code count} migrations that are still missing once the lock is held. */
+    private void applyDirectly(Server server, List<Migration> wanted, int count) {
+        Script script = new Script(database.schema());
+        Statements statements = database.statements();
+        database.sessions().shared("migrating schema " + schema(), (connection, limit) -> {
+            limit.lend(MigrationConnections.ANSWER);
+            try (Statement statement = connection.createStatement()) {
+                statement.setEscapeProcessing(false);
+                statement.execute(statements.chain("begin-open", "lock-schema"));
+                if (!server.hasSchema()) {
+                    statement.execute(statements.get("create-schema"));
+                }
+                if (!server.hasHistory()) {
+                    statement.execute(script.historyTable());
+                }
+                List<Done> done = readHistory(connection);
+                compare(wanted, done);
+                return done.size() < count && statement.execute(script.migrations(done.size(), count));
+            }
+        });
     }
 
     private String schema() {

@@ -33,7 +33,8 @@ final class Rights {
         return new StartRefusedException(
                 "role " + role + " lacks " + missing
                         + ": grant it, or let a DBA run the script of PostgresStore.script() and make " + role
-                        + " a member of " + schema + "_appender (append only) or " + schema + "_runner",
+                        + " a member of " + schema + "_appender (append only) or " + schema + "_runner"
+                        + " (or of the same roles under the prefix that the script was given)",
                 cause);
     }
 }

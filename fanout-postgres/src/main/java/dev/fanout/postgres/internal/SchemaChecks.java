@@ -57,7 +57,7 @@ final class SchemaChecks {
         }
     }
 
-    private List<String> column(Connection connection, String statement) throws SQLException {
+    List<String> column(Connection connection, String statement) throws SQLException {
         List<String> values = new ArrayList<>();
         try (PreparedStatement ask =
                         connection.prepareStatement(database.statements().get(statement));

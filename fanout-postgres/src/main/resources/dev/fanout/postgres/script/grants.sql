@@ -1,68 +1,68 @@
 
--- Three roles that can't log in. Make the application's role a member: grant ${name}_appender to <role>.
+-- Three roles that can't log in. Make the application's role a member: grant ${roles}_appender to <role>.
 do $$
 begin
-    if not exists (select from pg_catalog.pg_roles where rolname = '${name}_reader') then
-        create role ${name}_reader nologin;
+    if not exists (select from pg_catalog.pg_roles where rolname = '${roles}_reader') then
+        create role ${roles}_reader nologin;
     end if;
-    if not exists (select from pg_catalog.pg_roles where rolname = '${name}_appender') then
-        create role ${name}_appender nologin;
+    if not exists (select from pg_catalog.pg_roles where rolname = '${roles}_appender') then
+        create role ${roles}_appender nologin;
     end if;
-    if not exists (select from pg_catalog.pg_roles where rolname = '${name}_runner') then
-        create role ${name}_runner nologin;
+    if not exists (select from pg_catalog.pg_roles where rolname = '${roles}_runner') then
+        create role ${roles}_runner nologin;
     end if;
 end
 $$;
-grant ${name}_reader to ${name}_appender;
-grant ${name}_appender to ${name}_runner;
+grant ${roles}_reader to ${roles}_appender;
+grant ${roles}_appender to ${roles}_runner;
 
 -- A reader sees how far everything is, and nothing of what was appended but the entities that are behind. When other people's
--- transactions began is seen by members of pg_read_all_stats only: grant pg_read_all_stats to ${name}_reader.
-grant usage on schema ${schema} to ${name}_reader;
+-- transactions began is seen by members of pg_read_all_stats only: grant pg_read_all_stats to ${roles}_reader.
+grant usage on schema ${schema} to ${roles}_reader;
 grant select on ${schema}.lag, ${schema}.divergence, ${schema}.audit, ${schema}.blockers, ${schema}.progress, ${schema}.backlog
-   to ${name}_reader;
-grant execute on function ${schema}.span to ${name}_reader;
+   to ${roles}_reader;
+grant execute on function ${schema}.span to ${roles}_reader;
 
 -- An appender appends and finds. Streams and children are stored by the first runner that starts.
-grant select on ${schema}.flyway_schema_history, ${schema}.stream, ${schema}.attachment, ${schema}.tenant_work to ${name}_appender;
-grant select, insert, update on ${schema}.entity to ${name}_appender;
-grant select, insert on ${schema}.event to ${name}_appender;
-grant insert on ${schema}.outbox to ${name}_appender;
-grant usage on all sequences in schema ${schema} to ${name}_appender;
-grant execute on all functions in schema ${schema} to ${name}_appender;
+grant select on ${schema}.flyway_schema_history, ${schema}.stream, ${schema}.attachment, ${schema}.tenant_work to ${roles}_appender;
+grant select, insert, update on ${schema}.entity to ${roles}_appender;
+grant select, insert on ${schema}.event to ${roles}_appender;
+grant insert on ${schema}.outbox to ${roles}_appender;
+grant usage on all sequences in schema ${schema} to ${roles}_appender;
+grant execute on all functions in schema ${schema} to ${roles}_appender;
 
 -- It also asks how far everything is, and waits for children: none of that writes.
 grant select on ${schema}.node, ${schema}.lease, ${schema}.incarnation, ${schema}.frontier, ${schema}.cursor, ${schema}.gate,
    ${schema}.parked_entity, ${schema}.parked_event, ${schema}.failure, ${schema}.tenant_log, ${schema}.rebuild, ${schema}.rebuild_place,
-   ${schema}.pruned to ${name}_appender;
+   ${schema}.pruned to ${roles}_appender;
 
 -- A runner also publishes, delivers, and takes part in the election.
-grant insert, update, delete on ${schema}.stream, ${schema}.attachment to ${name}_runner;
-grant select, delete on ${schema}.outbox to ${name}_runner;
-grant select, insert, delete on ${schema}.log, ${schema}.tenant_log to ${name}_runner;
-grant select, insert, delete on ${schema}.frontier, ${schema}.cursor, ${schema}.gate to ${name}_runner;
-grant select, insert, update, delete on ${schema}.parked_entity, ${schema}.parked_event to ${name}_runner;
-grant select, insert, update, delete on ${schema}.rebuild, ${schema}.rebuild_place, ${schema}.pruned to ${name}_runner;
-grant select, insert, delete on ${schema}.predecessor to ${name}_runner;
-grant delete on ${schema}.event to ${name}_runner; -- to prune the history
-grant select, insert on ${schema}.incarnation to ${name}_runner;
-grant select, insert, update, delete on ${schema}.failure to ${name}_runner;
-grant select, insert, update, delete on ${schema}.node, ${schema}.lease to ${name}_runner;
-grant select, insert, update, delete on ${schema}.queue_delivered to ${name}_runner;
-grant select, insert, update, delete on ${schema}.queue_behind to ${name}_runner;
-grant insert, delete on ${schema}.queue_block, ${schema}.queue_undecided to ${name}_runner;
-grant delete on ${schema}.queue, ${schema}.queue_instance to ${name}_runner;
+grant insert, update, delete on ${schema}.stream, ${schema}.attachment to ${roles}_runner;
+grant select, delete on ${schema}.outbox to ${roles}_runner;
+grant select, insert, delete on ${schema}.log, ${schema}.tenant_log to ${roles}_runner;
+grant select, insert, delete on ${schema}.frontier, ${schema}.cursor, ${schema}.gate to ${roles}_runner;
+grant select, insert, update, delete on ${schema}.parked_entity, ${schema}.parked_event to ${roles}_runner;
+grant select, insert, update, delete on ${schema}.rebuild, ${schema}.rebuild_place, ${schema}.pruned to ${roles}_runner;
+grant select, insert, delete on ${schema}.predecessor to ${roles}_runner;
+grant delete on ${schema}.event to ${roles}_runner; -- to prune the history
+grant select, insert on ${schema}.incarnation to ${roles}_runner;
+grant select, insert, update, delete on ${schema}.failure to ${roles}_runner;
+grant select, insert, update, delete on ${schema}.node, ${schema}.lease to ${roles}_runner;
+grant select, insert, update, delete on ${schema}.queue_delivered to ${roles}_runner;
+grant select, insert, update, delete on ${schema}.queue_behind to ${roles}_runner;
+grant insert, delete on ${schema}.queue_block, ${schema}.queue_undecided to ${roles}_runner;
+grant delete on ${schema}.queue, ${schema}.queue_instance to ${roles}_runner;
 
 -- Both register instances of queues, and work off what waits for them.
-grant select, insert, update on ${schema}.queue, ${schema}.queue_instance to ${name}_appender;
-grant select, insert on ${schema}.queue_behind to ${name}_appender;
-grant select, update on ${schema}.queue_block to ${name}_appender;
-grant select, delete on ${schema}.queue_undecided to ${name}_appender;
-grant select on ${schema}.log to ${name}_appender; -- to find where an instance starts
+grant select, insert, update on ${schema}.queue, ${schema}.queue_instance to ${roles}_appender;
+grant select, insert on ${schema}.queue_behind to ${roles}_appender;
+grant select, update on ${schema}.queue_block to ${roles}_appender;
+grant select, delete on ${schema}.queue_undecided to ${roles}_appender;
+grant select on ${schema}.log to ${roles}_appender; -- to find where an instance starts
 grant select, insert, update, delete on ${schema}.queue_item, ${schema}.queue_flight, ${schema}.queue_held
-   to ${name}_appender;
-grant select, insert, update, delete on ${schema}.rollup_member, ${schema}.rollup_part to ${name}_runner;
-grant select on ${schema}.rollup_total to ${name}_appender;
+   to ${roles}_appender;
+grant select, insert, update, delete on ${schema}.rollup_member, ${schema}.rollup_part to ${roles}_runner;
+grant select on ${schema}.rollup_total to ${roles}_appender;
 
 -- Runners end the backend of a dead one that still blocks them. Members of one role may do that to each other; where
--- runners log in as different roles, also: grant pg_signal_backend to ${name}_runner.
+-- runners log in as different roles, also: grant pg_signal_backend to ${roles}_runner.

@@ -1,6 +1,6 @@
 
 -- What Flyway would have written, so that the library sees what was done, and can migrate from here later.
-create table ${schema}.flyway_schema_history (
+create table if not exists ${schema}.flyway_schema_history (
     installed_rank integer       not null constraint flyway_schema_history_pk primary key,
     version        varchar(50),
     description    varchar(200)  not null,
@@ -12,4 +12,4 @@ create table ${schema}.flyway_schema_history (
     execution_time integer       not null,
     success        boolean       not null
 );
-create index flyway_schema_history_s_idx on ${schema}.flyway_schema_history (success);
+create index if not exists flyway_schema_history_s_idx on ${schema}.flyway_schema_history (success);

@@ -4,6 +4,5 @@
 -- Reads: incarnation by primary key, backward · Locks: nothing
 -- The timeline alone: it is read in microseconds, and another cluster is found out by survey.sql before anything is owned there.
 select ${schema}.demand(
-           (select i.timeline from ${schema}.incarnation i order by i.no desc limit 1)
-               = ('x' || pg_catalog.substr(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 1, 8))::bit(32)::integer,
+           (select i.timeline from ${schema}.incarnation i order by i.no desc limit 1) = ${schema}.wal_timeline(),
            'FO002', 'the database goes on in another timeline')
