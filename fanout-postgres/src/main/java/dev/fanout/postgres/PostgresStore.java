@@ -171,12 +171,43 @@ public final class PostgresStore implements Store<Connection> {
      * Returns what a DBA runs where the library may not: schema, history, and a role each for processes that append and
      * for those that also run relay and projections.
      *
+     * <p>The roles are named {@code <schema>_reader}, {@code <schema>_appender} and {@code <schema>_runner}. Roles belong to
+     * the whole cluster, so the script fails if another database already uses them; use {@link #script(String, String)} there.
+     *
      * @param schema the schema's name
      * @return SQL for psql, to be run in one transaction
      * @throws IllegalArgumentException if the name is not a plain lower-case name
      */
     public static String script(String schema) {
         return new Script(new SchemaName(Objects.requireNonNull(schema, "schema"))).text();
+    }
+
+    /**
+     * Returns the install script with roles named {@code <rolePrefix>_reader}, {@code <rolePrefix>_appender} and
+     * {@code <rolePrefix>_runner}. Give each database of a cluster its own prefix. If another database already uses the
+     * roles, the script warns and shares them, so their members have access to both databases.
+     *
+     * @param schema the schema's name
+     * @param rolePrefix 1 to 54 lower-case letters, digits or '_', such as the database's name
+     * @return SQL for psql, to be run in one transaction
+     * @throws IllegalArgumentException if the schema or the prefix is not a plain lower-case name
+     */
+    public static String script(String schema, String rolePrefix) {
+        return new Script(new SchemaName(Objects.requireNonNull(schema, "schema")))
+                .text(Objects.requireNonNull(rolePrefix, "rolePrefix"));
+    }
+
+    /**
+     * Returns the script that upgrades an existing schema to this release: the missing migrations, their history rows, and
+     * privileges on new objects for the roles that use the schema. The script fails if the schema is at another version.
+     *
+     * @param schema the schema's name
+     * @param fromVersion the schema's current version, as the refusal at start reports it
+     * @return SQL for psql, to be run in one transaction by the schema's owner or a superuser
+     * @throws IllegalArgumentException if the name is not a plain lower-case name, or this release has no such version
+     */
+    public static String upgradeScript(String schema, int fromVersion) {
+        return new Script(new SchemaName(Objects.requireNonNull(schema, "schema"))).upgrade(fromVersion);
     }
 
     @Override
