@@ -100,8 +100,9 @@ final class FlywayMigrator {
 
     private static final class MigrationFiles implements ResourceProvider {
 
-        private final List<LoadableResource> files =
-                Migration.all().stream().<LoadableResource>map(MigrationFile::new).toList();
+        private final List<LoadableResource> files = Migration.all().stream()
+                .<LoadableResource>map(MigrationFile::new)
+                .toList();
 
         @Override
         public @Nullable LoadableResource getResource(String name) {

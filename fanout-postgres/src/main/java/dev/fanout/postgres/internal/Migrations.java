@@ -86,7 +86,8 @@ final class Migrations {
     private String scriptFor(List<Done> done) {
         return done.isEmpty()
                 ? "PostgresStore.script()"
-                : "PostgresStore.upgradeScript(\"" + schema() + "\", " + done.get(done.size() - 1).version() + ")";
+                : "PostgresStore.upgradeScript(\"" + schema() + "\", "
+                        + done.get(done.size() - 1).version() + ")";
     }
 
     private void refuseForeignObjects() {
@@ -95,8 +96,8 @@ final class Migrations {
                         "checking that schema " + schema() + " is empty",
                         connection -> new SchemaChecks(database).column(connection, "foreign-objects"));
         if (!found.isEmpty()) {
-            throw new StartRefusedException(
-                    "schema " + schema() + " already holds other objects, such as " + String.join(", ", found) + OWN_SCHEMA);
+            throw new StartRefusedException("schema " + schema() + " already holds other objects, such as "
+                    + String.join(", ", found) + OWN_SCHEMA);
         }
     }
 

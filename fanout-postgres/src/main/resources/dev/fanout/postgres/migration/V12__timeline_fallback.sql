@@ -31,3 +31,6 @@ begin
     timeline := ${schema}.wal_timeline();
 end
 $$;
+
+-- For databases whose default privileges withhold EXECUTE. Calling it still requires USAGE on the schema.
+grant execute on function ${schema}.wal_timeline to public;
