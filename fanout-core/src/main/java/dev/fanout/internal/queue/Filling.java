@@ -6,7 +6,6 @@ import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.State;
 import dev.fanout.internal.cursor.Passing;
-import dev.fanout.internal.cursor.Watch;
 import dev.fanout.internal.step.Cause;
 import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Blocks.Block;
@@ -15,12 +14,17 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Queues.Behind;
 import dev.fanout.spi.Queues.Item;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +40,7 @@ final class Filling {
     private final Passing passing;
     private final Troubles troubles;
     private final Room room;
-    private final Watch watch;
+    private final FilterCalls calls;
     private final Platform platform;
     private final List<Item> items = new ArrayList<>();
     private final Map<Long, Integer> taken = new HashMap<>();
@@ -45,6 +49,11 @@ final class Filling {
     private final List<Item> undecided = new ArrayList<>();
     private final List<Decided> decided = new ArrayList<>();
     private final List<Failure> failures = new ArrayList<>();
+
+    /** The instances that have yet to be offered the current record. */
+    private final Deque<Subscriber> remaining = new ArrayDeque<>();
+
+    private int offered;
     private long requeuedBelow;
     private boolean hung;
 
@@ -57,14 +66,14 @@ final class Filling {
      * @param passing what an event must pass besides, for every instance
      * @param troubles whose function fails for what
      * @param room how much may wait
-     * @param watch watches over functions
+     * @param calls calls the functions
      * @param platform the clock
      */
-    Filling(Passing passing, Troubles troubles, Room room, Watch watch, Platform platform) {
+    Filling(Passing passing, Troubles troubles, Room room, FilterCalls calls, Platform platform) {
         this.passing = passing;
         this.troubles = troubles;
         this.room = room;
-        this.watch = watch;
+        this.calls = calls;
         this.platform = platform;
     }
 
@@ -73,8 +82,36 @@ final class Filling {
         requeuedBelow = cursor;
     }
 
+    /**
+     * Offers records in order until the step is full. The position is kept in fields because {@link FilterCalls#run}
+     * resumes the loop on another thread after a call that hangs.
+     *
+     * @param records the records
+     * @param candidates finds the instances whose declarative filter accepts a record
+     */
+    void offerAll(List<LogRecord> records, Function<LogRecord, Collection<Subscriber>> candidates) {
+        calls.run(() -> {
+            while (!remaining.isEmpty() || (offered < records.size() && !isOver())) {
+                LogRecord record = records.get(offered);
+                if (remaining.isEmpty()) {
+                    remaining.addAll(candidates.apply(record));
+                }
+                while (!remaining.isEmpty()) {
+                    offer(remaining.getFirst(), record);
+                    remaining.removeFirst();
+                }
+                offered++;
+            }
+        });
+    }
+
+    /** Returns how many records {@link #offerAll} has offered to all their candidates. */
+    int offered() {
+        return offered;
+    }
+
     /** Puts a record into the line of an instance that wants it by its words, unless something is against it. */
-    void offer(Subscriber one, LogRecord record) {
+    private void offer(Subscriber one, LogRecord record) {
         if (fallen.containsKey(one.no())) {
             return;
         }
@@ -82,16 +119,18 @@ final class Filling {
             undecided.add(item(one, record));
             return;
         }
-        if (hung && functionOf(one) != null) {
+        if (functionOf(one) != null && (hung || calls.mustWait(one))) {
             // the next may hang as long, and a close or a lost lease must not wait for all of them
             fall(one, record, State.CATCHING_UP);
             return;
         }
-        long begun = platform.nanoTime();
+        long begun = calls.begun(one, record.event());
         try {
             if (!passes(one, record)) {
                 return;
             }
+        } catch (FilterCalls.Detached detached) {
+            throw detached;
         } catch (Throwable failure) {
             failed(one, record, failure, begun);
             return;
@@ -104,11 +143,24 @@ final class Filling {
 
     /** The same for the first undecided event of an entity. Returns whether it is decided. */
     boolean offerAgain(Subscriber one, LogRecord record) {
-        long begun = platform.nanoTime();
+        AtomicBoolean isDecided = new AtomicBoolean();
+        calls.run(() -> isDecided.set(!mustWait(one) && decide(one, record)));
+        return isDecided.get();
+    }
+
+    /** Returns whether the instance needs a function that cannot be called now. */
+    boolean mustWait(Subscriber one) {
+        return functionOf(one) != null && calls.mustWait(one);
+    }
+
+    private boolean decide(Subscriber one, LogRecord record) {
+        long begun = calls.begun(one, record.event());
         try {
             if (!passes(one, record)) {
                 return true;
             }
+        } catch (FilterCalls.Detached detached) {
+            throw detached;
         } catch (Throwable failure) {
             Block block = troubles.of(one.no())
                     .failedAgain(one.no(), record, Outcome.failed(failure), begun, platform.nanoTime());
@@ -131,12 +183,12 @@ final class Filling {
                 || (!blocks.isEmpty() && blocks.containsKey(List.of(one.no(), entity)));
     }
 
-    private boolean passes(Subscriber one, LogRecord record) {
+    private boolean passes(Subscriber one, LogRecord record) throws Throwable {
         if (!passing.passesWords(record.event())) {
             return false;
         }
         Predicate<Event> function = functionOf(one);
-        boolean passes = function == null || watch.test(function, record.event());
+        boolean passes = function == null || calls.test(one, function, record.event());
         troubles.succeeded(one.no(), record.entityNo());
         return passes;
     }

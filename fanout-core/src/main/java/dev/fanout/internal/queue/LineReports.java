@@ -6,6 +6,7 @@ import dev.fanout.Queue.State;
 import dev.fanout.internal.step.Cause;
 import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.spi.Queues.Behind;
+import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,20 @@ final class LineReports {
                     why);
             listener.instanceParked(queue, one.tenant(), one.id(), why);
         }
+    }
+
+    /** Reports a call of an instance's filter function that has ignored its interrupt. */
+    void hangs(Subscriber instance, Duration elapsed) {
+        warnThrottled(
+                "has an instance whose filter function hangs",
+                "queue={} partition={} instance={} elapsed={} a call of its filter function was interrupted and does not"
+                        + " return; the instance gets no events from this partition until it does: take a thread dump, and"
+                        + " restart the process if the call cannot be unblocked",
+                queue,
+                partition,
+                instance,
+                elapsed);
+        listener.hanging(queue, partition, elapsed);
     }
 
     private void warnThrottled(String what, String format, @Nullable Object... arguments) {

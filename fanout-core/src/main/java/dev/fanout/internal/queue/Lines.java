@@ -39,6 +39,6 @@ public record Lines(
     @Override
     public <T> Delivery<T> make(
             Passing passing, Handler handler, Ledger<T> ledger, Sources<T> sources, Platform platform) {
-        return new QueueDelivery<>(this, passing, handler, ledger, sources, platform);
+        return new QueueDelivery<>(this, passing, ledger, sources, platform);
     }
 }

@@ -7,7 +7,6 @@ import dev.fanout.Queue.State;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.cursor.Answers;
 import dev.fanout.internal.cursor.Delivery;
-import dev.fanout.internal.cursor.Handler;
 import dev.fanout.internal.cursor.Ledger;
 import dev.fanout.internal.cursor.Pace;
 import dev.fanout.internal.cursor.Passing;
@@ -16,7 +15,6 @@ import dev.fanout.internal.cursor.SlabPlan.Due;
 import dev.fanout.internal.cursor.Slabs;
 import dev.fanout.internal.cursor.Sources;
 import dev.fanout.internal.cursor.Steps;
-import dev.fanout.internal.cursor.Watch;
 import dev.fanout.internal.step.Backoff;
 import dev.fanout.internal.step.Next;
 import dev.fanout.spi.Cursors.Advance;
@@ -31,6 +29,8 @@ import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.UnreadableException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -60,7 +60,6 @@ final class QueueDelivery<T> implements Delivery<T> {
     private final Lines lines;
     private final Subscriptions subscriptions;
     private final Passing passing;
-    private final Handler handler;
     private final Ledger<T> ledger;
     private final Sources<T> sources;
     private final Queues queues;
@@ -70,6 +69,7 @@ final class QueueDelivery<T> implements Delivery<T> {
     private final Room room;
     private final Pace pace;
     private final LineReports reports;
+    private final FilterCalls calls;
     private int memory = -1;
 
     /** No record from here on was settled, by this owner or one before. */
@@ -80,17 +80,15 @@ final class QueueDelivery<T> implements Delivery<T> {
      *
      * @param lines what it shares with the queue's other partitions
      * @param passing the queue's own filter: shown by others to what the cursor delivers, and here to what instances catch up with
-     * @param handler watches over functions
      * @param ledger where the cursor stands
      * @param sources where instances, log and lines are kept
      * @param platform the clock
      */
     QueueDelivery(
-            Lines lines, Passing passing, Handler handler, Ledger<T> ledger, Sources<T> sources, Platform platform) {
+            Lines lines, Passing passing, Ledger<T> ledger, Sources<T> sources, Platform platform) {
         this.lines = lines;
         this.subscriptions = lines.subscriptions();
         this.passing = passing;
-        this.handler = handler;
         this.ledger = ledger;
         this.sources = sources;
         this.queues = sources.queues();
@@ -103,6 +101,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         this.room = new Room(queues, lines.partitions());
         this.reports =
                 new LineReports(lines.attachment().child(), ledger.partition(), lines.listener(), lines.warnings());
+        this.calls = new FilterCalls(lines, reports, platform);
     }
 
     /** MUST come after the events were read: who registered before they were published is then among the instances. */
@@ -133,18 +132,8 @@ final class QueueDelivery<T> implements Delivery<T> {
             Outcome later = Outcome.retry(lines.settings().reconcileInterval());
             return List.of(new Handed(events, new Answers(List.of(later), false)));
         }
-        List<Outcome> outcomes = new ArrayList<>();
-        Filling filling;
-        try (Watch watch = handler.watch()) {
-            filling = new Filling(Passing.ALL, troubles, room, watch, platform);
-            filling.requeuedBelow(ledger.at().position());
-            for (Due event : events) {
-                outcomes.add(fanOut(event.record(), filling));
-                if (filling.isOver() || !outcomes.get(outcomes.size() - 1).acknowledged()) {
-                    break;
-                }
-            }
-        }
+        Filling filling = new Filling(Passing.ALL, troubles, room, calls, platform);
+        List<Outcome> outcomes = fanOut(events.stream().map(Due::record).toList(), filling);
         Answers answers = new Answers(outcomes, false);
         plan.settle(events, outcomes);
         if (answers.acknowledged() > 0) {
@@ -154,18 +143,24 @@ final class QueueDelivery<T> implements Delivery<T> {
         return List.of(new Handed(events.subList(0, outcomes.size()), answers));
     }
 
-    private Outcome fanOut(LogRecord record, Filling filling) {
-        horizon = Math.max(horizon, record.position() + 1);
+    private List<Outcome> fanOut(List<LogRecord> records, Filling filling) {
+        long cursor = ledger.at().position();
+        filling.requeuedBelow(cursor);
         try {
-            for (Subscriber one : subscriptions.wanting(record.event())) {
-                if (stragglers.isWith(one, record.position(), ledger.at().position())) {
-                    filling.offer(one, record);
-                }
-            }
-            return Outcome.applied();
+            filling.offerAll(records, record -> candidatesAtCursor(record, cursor));
+            return Collections.nCopies(filling.offered(), Outcome.applied());
         } catch (CodecException unreadable) {
-            return Outcome.failed(unreadable);
+            List<Outcome> outcomes = new ArrayList<>(Collections.nCopies(filling.offered(), Outcome.applied()));
+            outcomes.add(Outcome.failed(unreadable));
+            return outcomes;
         }
+    }
+
+    private Collection<Subscriber> candidatesAtCursor(LogRecord record, long cursor) {
+        horizon = Math.max(horizon, record.position() + 1);
+        return subscriptions.wanting(record.event()).stream()
+                .filter(one -> stragglers.isWith(one, record.position(), cursor))
+                .toList();
     }
 
     private void write(Steps steps, Filling filling) {
@@ -200,16 +195,14 @@ final class QueueDelivery<T> implements Delivery<T> {
         if (!refresh()) {
             return Next.after(lines.settings().reconcileInterval());
         }
-        return catchUp().orSooner(retry());
+        return catchUp().orSooner(retry()).orSooner(calls.poll());
     }
 
     private Next retry() {
-        try (Watch watch = handler.watch()) {
-            Filling filling = new Filling(passing, troubles, room, watch, platform);
-            Next next = troubles.retry(filling);
-            writeAside(new Enqueued(filling.items(), List.of(), Set.of(), filling.blocks(), Map.of()), filling);
-            return next;
-        }
+        Filling filling = new Filling(passing, troubles, room, calls, platform);
+        Next next = troubles.retry(filling);
+        writeAside(new Enqueued(filling.items(), List.of(), Set.of(), filling.blocks(), Map.of()), filling);
+        return next;
     }
 
     private void writeAside(Enqueued enqueued, Filling filling) {
@@ -225,10 +218,11 @@ final class QueueDelivery<T> implements Delivery<T> {
         long cursor = ledger.at().position();
         Map<Long, Behind> due = stragglers.due(subscriptions, room, cursor, now).stream()
                 .filter(one -> one.position() < cursor || cursor >= horizon || one.state() != State.CATCHING_UP)
+                .filter(this::canProceed)
                 .collect(Collectors.toMap(Behind::instance, one -> one));
         Set<Long> gone = stragglers.gone(subscriptions);
         if (due.isEmpty() && gone.isEmpty()) {
-            return stragglers.next(cursor, now);
+            return stragglers.next(cursor, now, this::canProceed);
         }
         try {
             pace.took(catchUp(due, gone, cursor), platform.nanoTime() - now);
@@ -239,6 +233,11 @@ final class QueueDelivery<T> implements Delivery<T> {
         return Next.NOW;
     }
 
+    private boolean canProceed(Behind behind) {
+        Subscriber one = subscriptions.find(behind.instance());
+        return one == null || !calls.mustWait(one);
+    }
+
     /** Takes those that are furthest back through the next slab, and all others along whose positions are in it. Returns how many records far. */
     private int catchUp(Map<Long, Behind> due, Set<Long> gone, long cursor) {
         long from = due.values().stream().mapToLong(Behind::position).min().orElse(cursor);
@@ -246,23 +245,14 @@ final class QueueDelivery<T> implements Delivery<T> {
         long end = slab.isEmpty()
                 ? cursor
                 : Math.min(cursor, slab.get(slab.size() - 1).position() + 1);
-        Filling filling;
-        try (Watch watch = handler.watch()) {
-            filling = new Filling(passing, troubles, room, watch, platform);
-            Map<Long, Gate> gates =
-                    ledger.gates(slab.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
-            for (LogRecord record : slab) {
-                if (record.position() >= end) {
-                    break;
-                }
-                if (filling.isOver()) {
-                    end = record.position();
-                    break;
-                }
-                if (!isParked(record, gates)) {
-                    catchUp(record, due, filling);
-                }
-            }
+        Filling filling = new Filling(passing, troubles, room, calls, platform);
+        Map<Long, Gate> gates =
+                ledger.gates(slab.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
+        List<LogRecord> records =
+                slab.stream().filter(record -> record.position() < cursor).toList();
+        filling.offerAll(records, record -> isParked(record, gates) ? List.of() : candidatesBehind(record, due));
+        if (filling.offered() < records.size()) {
+            end = records.get(filling.offered()).position();
         }
         long first = slab.isEmpty() ? end : Math.min(end, slab.get(0).position());
         writeAside(moved(due, gone, filling, first, end), filling);
@@ -282,13 +272,13 @@ final class QueueDelivery<T> implements Delivery<T> {
         return gate.parked() && record.event().version() > gate.version();
     }
 
-    private void catchUp(LogRecord record, Map<Long, Behind> due, Filling filling) {
-        for (Subscriber one : subscriptions.wanting(record.event())) {
-            Behind at = due.get(one.no());
-            if (at != null && at.position() <= record.position()) {
-                filling.offer(one, record);
-            }
-        }
+    private Collection<Subscriber> candidatesBehind(LogRecord record, Map<Long, Behind> due) {
+        return subscriptions.wanting(record.event()).stream()
+                .filter(one -> {
+                    Behind at = due.get(one.no());
+                    return at != null && at.position() <= record.position();
+                })
+                .toList();
     }
 
     private Enqueued moved(Map<Long, Behind> due, Set<Long> gone, Filling filling, long first, long end) {

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -147,9 +148,10 @@ final class Stragglers {
     }
 
     /** When the first of those that wait is to be looked at. One that fell ahead of the cursor waits for that, whatever the time. */
-    Next next(long cursor, long now) {
+    Next next(long cursor, long now, Predicate<Behind> canProceed) {
         return behind.values().stream()
                 .filter(one -> one.position() <= cursor && notBefore.containsKey(one.instance()))
+                .filter(canProceed)
                 .map(one -> notBefore.getOrDefault(one.instance(), now) - now)
                 .map(left -> Next.after(Duration.ofNanos(Math.max(0, left))))
                 .reduce(Next.ON_SIGNAL, Next::orSooner);

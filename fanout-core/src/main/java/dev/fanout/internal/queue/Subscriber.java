@@ -18,6 +18,7 @@ final class Subscriber {
     private final String tenant;
     private final String id;
     private final int depthLimit;
+    private final String functionName;
     private final @Nullable Payload config;
     private final @Nullable Function<Payload, Predicate<Event>> maker;
     private volatile @Nullable Predicate<Event> function;
@@ -29,6 +30,7 @@ final class Subscriber {
         this.tenant = stored.tenant();
         this.id = stored.id();
         this.depthLimit = stored.depthLimit();
+        this.functionName = Objects.requireNonNullElse(stored.function(), "");
         this.config = config;
         this.maker = maker;
     }
@@ -51,6 +53,11 @@ final class Subscriber {
     /** {@return how many items may wait for it} */
     int depthLimit() {
         return depthLimit;
+    }
+
+    /** {@return the name of its filter function; empty if it has none} */
+    String functionName() {
+        return functionName;
     }
 
     /** {@return whether a function has to be asked} */

@@ -41,6 +41,7 @@ public final class Subscriptions {
     private final Map<Long, Subscriber> all = new HashMap<>();
     private final Map<String, FilterIndex<Subscriber>> tenants = new HashMap<>();
     private final Map<Long, String> strange = new HashMap<>();
+    private final DetachedCalls detachedCalls = new DetachedCalls();
     private long known;
     private long newest;
 
@@ -58,6 +59,11 @@ public final class Subscriptions {
         this.store = store;
         this.functions = functions;
         this.codec = codec;
+    }
+
+    /** {@return the filter calls that the queue's partitions no longer wait for} */
+    DetachedCalls detachedCalls() {
+        return detachedCalls;
     }
 
     /** Takes in what has changed since the last time. Reads without the lock: nobody waits for another's look at the store. */

@@ -97,6 +97,9 @@ final class Troubles {
         Next next = Next.ON_SIGNAL;
         for (Map.Entry<Long, Trouble> trouble : troubles.entrySet()) {
             Subscriber one = lines.subscriptions().find(trouble.getKey());
+            if (one != null && filling.mustWait(one)) {
+                continue;
+            }
             for (long entity :
                     one == null ? trouble.getValue().all() : trouble.getValue().due(now)) {
                 if (tried++ == ENTITIES || filling.isOver()) {
