@@ -1,11 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
+import java.util.HashSet;
+import java.util.Set;
+
 /**
  * What a child did lately, in all its partitions on this node: whether what it drives works. Safe for use by many threads.
  */
 public final class Health {
 
+    /** Up to this many entities may all be poison. More that fail while nothing succeeds are treated as an outage. */
+    static final int FEW = 8;
+
+    /** The entities that have failed since the last success, up to one more than {@link #FEW}. */
+    private final Set<Long> failing = new HashSet<>();
+
+    private long lastJoined;
     private long proven;
     private long alarms;
     private boolean suspect;
@@ -31,6 +41,32 @@ public final class Health {
     synchronized void succeeded(long alarmsBefore) {
         proven = Math.max(proven, alarmsBefore);
         suspect = false;
+        failing.clear();
+    }
+
+    /** Records a failure of an entity. */
+    synchronized void failed(long entity, long now) {
+        if (failing.size() <= FEW && failing.add(entity)) {
+            lastJoined = now;
+        }
+    }
+
+    /** Records that an entity is no longer retried, although it did not succeed. */
+    synchronized void dropped(long entity) {
+        // An overflowed set does not know all its members, so only a success may shrink it.
+        if (failing.size() <= FEW) {
+            failing.remove(entity);
+        }
+    }
+
+    /** Returns whether at most one entity has failed since the last success. */
+    synchronized boolean isSingleFailure() {
+        return failing.size() <= 1;
+    }
+
+    /** Returns whether only a few entities fail and no other has joined them for so many nanoseconds, as it would in an outage. */
+    synchronized boolean isConfinedFor(long nanos, long now) {
+        return failing.size() <= FEW && now - lastJoined >= nanos;
     }
 
     /** Whether something new has failed, and nothing succeeded after that. */

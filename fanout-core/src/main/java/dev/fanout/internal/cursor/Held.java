@@ -5,6 +5,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.step.Backoff;
 import dev.fanout.internal.step.Next;
+import dev.fanout.internal.step.OutageSigns;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.LogRecord;
 import java.time.Duration;
@@ -92,7 +93,11 @@ public final class Held {
      * that is gone, holds up its entity no more, and tells nothing of the others.
      */
     void passed(long position, Map<Long, Fate> settled) {
-        failing.values().removeIf(one -> one.position < position || settled.containsKey(one.position));
+        failing.entrySet().stream()
+                .filter(one -> one.getValue().position < position || settled.containsKey(one.getValue().position))
+                .map(Map.Entry::getKey)
+                .toList()
+                .forEach(this::drop);
     }
 
     /** Notes that an event failed, and returns how often it has. */
@@ -101,6 +106,7 @@ public final class Held {
         Failing known = failing.computeIfAbsent(record.entityNo(), first -> new Failing(now, health.alarm(), refusal));
         known.position = record.position();
         known.attempts++;
+        health.failed(record.entityNo(), now);
         known.faults += health.isAtFault(known.alarm) ? 1 : 0;
         known.refusal = refusal;
         known.triedAt = now;
@@ -121,7 +127,9 @@ public final class Held {
 
     /** Holds an entity no more, though nothing of it succeeded. */
     public void drop(long entity) {
-        failing.remove(entity);
+        if (failing.remove(entity) != null) {
+            health.dropped(entity);
+        }
     }
 
     /**
@@ -143,7 +151,19 @@ public final class Held {
             record.ifPresent(failed -> poison.add(new Poison(failed, one.attempts, one.refusal)));
             return record.isPresent();
         });
+        poison.forEach(one -> health.dropped(one.record().entityNo()));
         return poison;
+    }
+
+    /**
+     * Returns whether the failures of a child that has nothing else to deliver point to the events. That is so if a single
+     * entity fails in the whole child, or if the same few have failed for {@code undecidedFor}, none with a network error
+     * or a timeout.
+     */
+    boolean rulesOutOutage(long now) {
+        return health.isSingleFailure()
+                || (health.isConfinedFor(settings.undecidedFor().toNanos(), now)
+                        && failing.values().stream().noneMatch(one -> OutageSigns.in(one.refusal)));
     }
 
     /** Takes out one entity, if another attempt is not worth while. */

@@ -33,9 +33,6 @@ final class Outlook {
     /** What takes longer besides was a database that stood still, and is no measure for the next step. */
     private static final long STALLED = Duration.ofSeconds(1).toNanos();
 
-    /** So few that fail may all be broken. More are taken for an outage. */
-    private static final int FEW = 8;
-
     private final Reading reading;
     private final Settings settings;
     private final Pace pace;
@@ -125,9 +122,10 @@ final class Outlook {
      * in no hurry, and must not take its child's place for having parked what an outage refused.
      */
     boolean isTooQuiet(SlabPlan plan, Held held, boolean isCopy) {
-        int few = reading.isPaged() && !isCopy ? FEW : 1;
+        int few = isCopy ? 1 : Health.FEW;
         return held.entities().size() <= few
-                && plan.due().stream().map(Due::entityNo).distinct().count() <= few;
+                && plan.due().stream().map(Due::entityNo).distinct().count() <= few
+                && (reading.isPaged() || held.rulesOutOutage(platform.nanoTime()));
     }
 
     private View slab(long position) {

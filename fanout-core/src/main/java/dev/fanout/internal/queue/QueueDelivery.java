@@ -84,8 +84,7 @@ final class QueueDelivery<T> implements Delivery<T> {
      * @param sources where instances, log and lines are kept
      * @param platform the clock
      */
-    QueueDelivery(
-            Lines lines, Passing passing, Ledger<T> ledger, Sources<T> sources, Platform platform) {
+    QueueDelivery(Lines lines, Passing passing, Ledger<T> ledger, Sources<T> sources, Platform platform) {
         this.lines = lines;
         this.subscriptions = lines.subscriptions();
         this.passing = passing;

@@ -130,11 +130,11 @@ class BlameTest extends FailingScene {
     }
 
     @Test
-    void two_broken_entities_of_a_quiet_child_are_an_outage_until_something_succeeds() {
+    void two_broken_entities_of_a_quiet_child_are_parked_early_once_something_succeeds() {
         start(this::plain);
         broken.addAll(List.of("e0", "e1"));
         appendToEach(2);
-        time.pass(Settings.defaults().undecidedFor().multipliedBy(2));
+        time.pass(Settings.defaults().undecidedFor().dividedBy(5));
         assertThat(parked()).isEmpty();
 
         append("good");
