@@ -25,8 +25,16 @@ public final class SqlFailedException extends FanoutException {
      * @param cause the driver's exception
      */
     public SqlFailedException(String what, SQLException cause) {
-        super(what + ": SQLState " + cause.getSQLState() + ", " + cause.getMessage(), cause);
+        super(what + ": SQLState " + cause.getSQLState() + ", " + cause.getMessage() + remedy(cause), cause);
         this.sqlState = Objects.requireNonNullElse(cause.getSQLState(), "");
+    }
+
+    /** Explains duplicate_prepared_statement and invalid_sql_statement_name. */
+    private static String remedy(SQLException cause) {
+        return "42P05".equals(cause.getSQLState()) || "26000".equals(cause.getSQLState())
+                ? ". A transaction pooler such as PgBouncer causes this when it does not track prepared statements:"
+                        + " add prepareThreshold=0 to the JDBC URL"
+                : "";
     }
 
     /**

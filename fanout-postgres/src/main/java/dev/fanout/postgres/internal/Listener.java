@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal;
 
+import dev.fanout.WakeMode;
 import dev.fanout.postgres.internal.ListenerSession.Holder;
 import dev.fanout.postgres.internal.ListenerSession.Notice;
 import dev.fanout.spi.Limits;
@@ -34,6 +35,9 @@ import org.slf4j.LoggerFactory;
  * <p>A connection whose other end is gone without a word fails at the next ping, which comes after {@link #SILENCE} without an
  * answer and may itself take {@link #ANSWER}: together below the 15 seconds that are promised, and far enough apart that an
  * idle node stays at a fraction of a statement per second.
+ *
+ * <p>Behind a transaction pooler the thread ends before it sends LISTEN, a lock or a setting, because they would stay on a
+ * session that other clients use. The engine then polls.
  */
 final class Listener implements Runnable {
 
@@ -140,6 +144,10 @@ final class Listener implements Runnable {
     private void connectAndServe() {
         try (ListenerSession opened = open()) {
             session = opened;
+            if (isBehindTransactionPooler(opened)) {
+                fallBackToPolling();
+                return;
+            }
             opened.listen();
             database.listensOn(opened.backend());
             up();
@@ -155,6 +163,35 @@ final class Listener implements Runnable {
         } finally {
             session = null;
             database.listensOn(null);
+        }
+    }
+
+    /** With {@link WakeMode#NEVER} any pooler counts, so that users can rule out one whose mode the probe misjudges. */
+    private boolean isBehindTransactionPooler(ListenerSession opened) throws SQLException {
+        if (!opened.isProxied()) {
+            return false;
+        }
+        if (database.settings().wakeMode() == WakeMode.NEVER) {
+            return true;
+        }
+        try (Connection second = database.direct().open("listener", ANSWER).orElseThrow()) {
+            return opened.sharesSessionsWith(second);
+        }
+    }
+
+    private void fallBackToPolling() {
+        stopping = true;
+        String message =
+                "connections go through a pooler such as PgBouncer, so fanout does not use LISTEN and delivers by"
+                        + " polling. For lower latency, give PostgresStore.Builder.direct(..) a DataSource that bypasses the pooler";
+        if (database.settings().wakeMode() == WakeMode.NEVER) {
+            LOG.info("{}", message);
+        } else {
+            LOG.warn("{}; otherwise set WakeMode.NEVER, which saves appends a useless NOTIFY", message);
+        }
+        if (down) {
+            // An earlier attempt failed. Without this call the engine would report a lost listener for ever.
+            hearer.connected();
         }
     }
 

@@ -33,6 +33,16 @@ final class ListenerSession implements AutoCloseable {
         this.channels = channels;
     }
 
+    /** Returns whether a pooler, in any mode, is between this connection and the server. */
+    boolean isProxied() throws SQLException {
+        return Poolers.isProxied(connection);
+    }
+
+    /** Returns whether this connection and another one from the same source share server sessions. */
+    boolean sharesSessionsWith(Connection other) throws SQLException {
+        return Poolers.shareSessions(connection, other);
+    }
+
     void listen() throws SQLException {
         execute(statements.get("keep-session-alive"));
         for (String channel : channels) {
