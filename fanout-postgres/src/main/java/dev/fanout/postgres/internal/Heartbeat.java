@@ -6,11 +6,6 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Types;
 import java.time.Duration;
-import java.util.Optional;
-import java.util.concurrent.locks.ReentrantLock;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Raises a node's counter, and tells when its relays looked last, on a connection of its own, so that a pool that handlers have emptied can't cost the leases. Where
@@ -21,59 +16,23 @@ final class Heartbeat implements AutoCloseable {
     /** An answer takes at most so long; two lost ones still fit into the shortest useful lease. */
     private static final Duration ANSWER = Duration.ofSeconds(3);
 
-    private static final Logger LOG = LoggerFactory.getLogger(Heartbeat.class);
-
     private final Database database;
-    private final ReentrantLock beating = new ReentrantLock();
-    private volatile boolean closed;
-    private volatile @Nullable Connection own;
+    private final DedicatedConnection own;
 
     Heartbeat(Database database) {
         this.database = database;
+        this.own = new DedicatedConnection(database.direct(), "heartbeat", ANSWER);
     }
 
     boolean beat(long node) {
         return run("raising the heartbeat", connection -> beat(connection, node));
     }
 
-    /** Runs a statement that the next beat has to wait for. It may be run twice. */
+    /** Runs a statement on the heartbeat's connection. It may be run twice. */
     <R> R run(String what, Sessions.Step<R, RuntimeException> step) {
-        beating.lock();
-        try {
-            return runAlone(what, step);
-        } finally {
-            beating.unlock();
-        }
-    }
-
-    private <R> R runAlone(String what, Sessions.Step<R, RuntimeException> step) {
-        if (!database.direct().available()) {
-            return database.sessions().autocommit(what, step);
-        }
-        Connection known = own;
-        if (known != null) {
-            try {
-                return step.on(known);
-            } catch (SQLException e) {
-                LOG.debug("the heartbeat's connection was lost, and is made again", e);
-                drop();
-            }
-        }
-        return runOnNew(what, step);
-    }
-
-    private <R> R runOnNew(String what, Sessions.Step<R, RuntimeException> step) {
-        Connection opened = database.direct().open("heartbeat", ANSWER).orElseThrow();
-        own = opened;
-        if (closed) {
-            drop();
-        }
-        try {
-            return step.on(opened);
-        } catch (SQLException e) {
-            drop();
-            throw SqlFailures.of(what, e);
-        }
+        return database.direct().available()
+                ? own.run(what, step)
+                : database.sessions().autocommit(what, step);
     }
 
     private boolean beat(Connection connection, long node) throws SQLException {
@@ -89,39 +48,9 @@ final class Heartbeat implements AutoCloseable {
         }
     }
 
-    private void drop() {
-        Optional.ofNullable(own).ifPresent(Heartbeat::closeQuietly);
-        own = null;
-    }
-
     /** Waits for no answer: a beat that is on its way fails. */
     @Override
     public void close() {
-        closed = true;
-        if (beating.tryLock()) {
-            try {
-                drop();
-            } finally {
-                beating.unlock();
-            }
-        } else {
-            Optional.ofNullable(own).ifPresent(Heartbeat::abort);
-        }
-    }
-
-    private static void abort(Connection connection) {
-        try {
-            connection.abort(Runnable::run);
-        } catch (SQLException e) {
-            LOG.debug("the heartbeat's connection can't be broken", e);
-        }
-    }
-
-    private static void closeQuietly(Connection connection) {
-        try {
-            connection.close();
-        } catch (SQLException e) {
-            LOG.debug("the heartbeat's connection can't be closed", e);
-        }
+        own.close();
     }
 }

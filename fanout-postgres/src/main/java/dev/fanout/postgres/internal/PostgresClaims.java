@@ -23,13 +23,20 @@ import java.util.stream.IntStream;
 /**
  * Claims and acknowledgements, each in one round trip. An acknowledgement's commit waits for the disk. That of a usual claim does not: if
  * a crash of the server loses it, its items only come again.
+ *
+ * <p>Leases are renewed on a dedicated connection, opened at the first renewal, so that a running handler keeps its item while the
+ * pool is exhausted. If no such connection can be opened, renewal uses the pool.
  */
 public final class PostgresClaims implements Claims {
+
+    private static final String RENEWING = "renewing the leases of items";
+    private static final Duration RENEWAL_TIMEOUT = Duration.ofSeconds(5);
 
     private final Database database;
     private final Sessions sessions;
     private final Statements statements;
     private final OwnedSteps steps;
+    private final DedicatedConnection renewals;
 
     /**
      * Makes the access to claims.
@@ -41,6 +48,7 @@ public final class PostgresClaims implements Claims {
         this.sessions = database.sessions();
         this.statements = database.statements();
         this.steps = new OwnedSteps(sessions);
+        this.renewals = new DedicatedConnection(database.direct(), "lease renewal", RENEWAL_TIMEOUT);
     }
 
     @Override
@@ -187,8 +195,24 @@ public final class PostgresClaims implements Claims {
 
     @Override
     public List<Claim> hold(List<Claim> claims, Holding how) {
-        return steps.run("taking items back", (connection, opening, answers) -> {
-            String sql = statements.chain(opening, "commit-durably", "hold-items");
+        if (!how.inFlight()) {
+            return steps.run("taking items back", holding(claims, how, "commit-durably"));
+        }
+        OwnedSteps.Step<List<Claim>> renewal = holding(claims, how, "commit-locally");
+        if (!renewals.tryOpen()) {
+            return steps.run(RENEWING, renewal);
+        }
+        return renewals.run(RENEWING, connection -> {
+            connection.setAutoCommit(false);
+            List<Claim> lost = renewal.on(connection, "begin-engine", 2);
+            connection.commit();
+            return lost;
+        });
+    }
+
+    private OwnedSteps.Step<List<Claim>> holding(List<Claim> claims, Holding how, String commit) {
+        return (connection, opening, answers) -> {
+            String sql = statements.chain(opening, commit, "hold-items");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 items(Parameters.of(statement).add(database.idleTimeout()), claims)
                         .add(how.inFlight() ? "IN_FLIGHT" : "WAITING")
@@ -198,7 +222,12 @@ public final class PostgresClaims implements Claims {
                         .add(how.cause());
                 return at(claims, Answers.of(statement).skip(answers + 1).rows());
             }
-        });
+        };
+    }
+
+    /** Closes the connection that renews leases. */
+    public void close() {
+        renewals.close();
     }
 
     private static Parameters items(Parameters parameters, List<Claim> claims) throws SQLException {

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal;
+
+import java.net.SocketTimeoutException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.QueryExecutor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Cancels the statement of a backend whose client has timed out.
+ *
+ * <p>On a network timeout the driver only closes its socket. A backend that waits for a lock or for a synchronous standby
+ * does not notice that, so every retry would leave one more backend behind until {@code max_connections} is reached. Neither
+ * {@code statement_timeout} nor {@code client_connection_check_interval} ends the wait for a standby, but a cancel request does.
+ *
+ * <p>The request is sent only after the timeout. A cancelled wait for a standby reports success, and the caller must not
+ * mistake that for a replicated commit: it has already been told that the outcome is unknown.
+ */
+final class BackendCancel {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BackendCancel.class);
+
+    /** Bounds the search through a chain of causes, which may be cyclic. */
+    private static final int MAX_CAUSES = 20;
+
+    private final @Nullable QueryExecutor executor;
+
+    /** Must be created while the connection is open, because a closed connection cannot be unwrapped. */
+    BackendCancel(Connection connection) {
+        this.executor = executorOf(connection);
+    }
+
+    private static @Nullable QueryExecutor executorOf(Connection connection) {
+        try {
+            return connection.isWrapperFor(BaseConnection.class)
+                    ? connection.unwrap(BaseConnection.class).getQueryExecutor()
+                    : null;
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("the connection cannot be unwrapped, so its statements cannot be cancelled", e);
+            return null;
+        }
+    }
+
+    /** Sends a cancel request if the failure is a network timeout that closed this connection. Does not block. */
+    void ifTimedOut(Throwable failure) {
+        if (isTimeout(failure)) {
+            ifClosed();
+        }
+    }
+
+    /** Sends a cancel request if the connection is closed. For application code, which may hide the timeout. Does not block. */
+    void ifClosed() {
+        QueryExecutor target = executor;
+        if (target != null && target.isClosed()) {
+            // If the network is down, the request blocks for the driver's cancelSignalTimeout.
+            Thread sender = new Thread(() -> send(target), "fanout-cancel");
+            sender.setDaemon(true);
+            sender.start();
+        }
+    }
+
+    private static boolean isTimeout(Throwable failure) {
+        return Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
+                .limit(MAX_CAUSES)
+                .anyMatch(SocketTimeoutException.class::isInstance);
+    }
+
+    private static void send(QueryExecutor target) {
+        try {
+            target.sendQueryCancel();
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("the cancel request for a timed-out statement failed", e);
+        }
+    }
+}
