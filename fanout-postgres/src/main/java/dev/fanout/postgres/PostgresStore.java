@@ -146,9 +146,10 @@ public final class PostgresStore implements Store<Connection> {
         config.setMaximumPoolSize(4);
         config.setMinimumIdle(1);
         config.setConnectionTimeout(LOGIN.toMillis());
-        config.addDataSourceProperty("connectTimeout", LOGIN.toSeconds());
-        config.addDataSourceProperty("loginTimeout", LOGIN.toSeconds());
-        config.addDataSourceProperty("socketTimeout", SOCKET.toSeconds());
+        // The driver silently ignores a property whose value is not a String.
+        config.addDataSourceProperty("connectTimeout", String.valueOf(LOGIN.toSeconds()));
+        config.addDataSourceProperty("loginTimeout", String.valueOf(LOGIN.toSeconds()));
+        config.addDataSourceProperty("socketTimeout", String.valueOf(SOCKET.toSeconds()));
         // the database may be down now: the engine waits for it, not the application's start
         config.setInitializationFailTimeout(-1);
         // MUST be said: HikariCP asks its first connection, once, and a pool whose question got no answer gives out
@@ -312,6 +313,7 @@ public final class PostgresStore implements Store<Connection> {
             briefly(untold::tell, "fanout-last-notifications");
         }
         leases.close();
+        claims.close();
         if (ownPool != null) {
             briefly(ownPool::close, "fanout-pool-closer");
         }
@@ -371,8 +373,9 @@ public final class PostgresStore implements Store<Connection> {
         }
 
         /**
-         * Gives a source of connections beside the pool: for listening, heartbeats and migration. Needed only where the
-         * application's pool is not HikariCP, whose settings are copied; without it such a store only polls. A login that
+         * Gives a source of connections beside the pool: for listening, heartbeats, queue lease renewal and migration. It is
+         * needed if the application's pool is not HikariCP, whose settings are copied, or connects through a transaction pooler
+         * such as PgBouncer. Without it such a store only polls. A login that
          * is not answered is given up after five seconds; for a data source other than {@code PGSimpleDataSource}, set its
          * {@code socketTimeout}, so that the attempt that was given up ends, too.
          *

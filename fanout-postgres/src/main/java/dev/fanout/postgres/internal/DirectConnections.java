@@ -107,10 +107,10 @@ public final class DirectConnections {
     }
 
     private static Connection connectLike(HikariDataSource pool) throws SQLException {
-        DataSource source = Impatient.likePooled(pool, source(pool));
-        Connection connection = pool.getUsername() == null
-                ? source.getConnection()
-                : source.getConnection(pool.getUsername(), pool.getPassword());
+        PoolCredentials login = PoolCredentials.of(pool);
+        DataSource source = Impatient.likePooled(pool, source(pool), login);
+        Connection connection =
+                login.user() == null ? source.getConnection() : source.getConnection(login.user(), login.password());
         String init = pool.getConnectionInitSql();
         if (init != null) {
             try (Statement statement = connection.createStatement()) {
@@ -136,7 +136,10 @@ public final class DirectConnections {
             Standby.refuse(connection);
             connection.setAutoCommit(true);
             connection.setNetworkTimeout(Runnable::run, Math.toIntExact(silence.toMillis()));
-            connection.setClientInfo("ApplicationName", "fanout " + purpose);
+            // The driver sends a session-level SET, which would stay on a pooler's shared session.
+            if (!Poolers.isProxied(connection)) {
+                connection.setClientInfo("ApplicationName", "fanout " + purpose);
+            }
         } catch (SQLException e) {
             close(connection, e);
             throw e;
@@ -168,7 +171,8 @@ public final class DirectConnections {
                 return hikari;
             }
             return pool.isWrapperFor(HikariDataSource.class) ? pool.unwrap(HikariDataSource.class) : null;
-        } catch (SQLException e) {
+        } catch (SQLException | RuntimeException e) {
+            // A routing data source throws if it has no target for the current thread.
             LOG.debug("{} does not tell what it wraps", pool.getClass().getName(), e);
             return null;
         }

@@ -42,16 +42,17 @@ final class Impatient {
     }
 
     /** What the pool opens its connections with, or its like. */
-    static DataSource likePooled(HikariDataSource pool, DataSource source) throws SQLException {
+    static DataSource likePooled(HikariDataSource pool, DataSource source, PoolCredentials login) throws SQLException {
         @Nullable String url = pool.getJdbcUrl();
         if (!(source instanceof DriverDataSource) || url == null || !url.startsWith("jdbc:postgresql:")) {
             return likeDirect(source);
         }
         Properties properties = new Properties();
-        properties.putAll(pool.getDataSourceProperties());
+        // The driver silently ignores a property whose value is not a String.
+        pool.getDataSourceProperties().forEach((name, value) -> properties.put(name.toString(), value.toString()));
         // what the URL says comes before these
         properties.put(CONNECT, String.valueOf(SECONDS));
         properties.put(SOCKET, String.valueOf(SECONDS));
-        return new DriverDataSource(url, pool.getDriverClassName(), properties, pool.getUsername(), pool.getPassword());
+        return new DriverDataSource(url, pool.getDriverClassName(), properties, login.user(), login.password());
     }
 }
