@@ -37,6 +37,7 @@ record Migration(String version, String script, int checksum) {
         "V7__rollup.sql",
         // V8
         // V9
+        "V9__stable_plans.sql",
         // V10
         // V11
         // V12

@@ -86,8 +86,6 @@ public final class PostgresRetention implements Retention {
                 .add(from)
                 .add(moment)
                 .add(limit)
-                .add(stream)
-                .add(slice)
                 .add(moment)
                 .add(stream)
                 .add(slice)

@@ -107,7 +107,7 @@ public final class Sessions {
             limit.set();
             try {
                 connection.setAutoCommit(true);
-                return step.on(connection);
+                return step.on(PlannerSettings.on(connection));
             } finally {
                 restore(connection, before);
                 limit.lift();
@@ -131,7 +131,7 @@ public final class Sessions {
     public <R, X extends Exception> R transaction(String what, Step<R, X> step) throws X {
         return this.<R, X>shared(what, (connection, limit) -> {
             limit.set();
-            return step.on(connection);
+            return step.on(PlannerSettings.on(connection));
         });
     }
 

@@ -10,6 +10,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -32,12 +33,10 @@ final class RollupTables {
     /** Reads the shares of entities, of those that have one. */
     Map<EntityRef, Share> held(Collection<EntityRef> some, Connection tx) throws SQLException {
         List<EntityRef> entities = List.copyOf(some);
-        try (PreparedStatement read = tx.prepareStatement(statements.chain("plan-by-index", "read-members"))) {
+        try (PreparedStatement read = prepare(tx, "read-members")) {
             bind(read, texts(entities, EntityRef::tenant), texts(entities, EntityRef::type), ids(entities), rollup);
-            read.execute();
-            read.getMoreResults();
             Map<EntityRef, Share> held = new HashMap<>();
-            try (ResultSet rows = read.getResultSet()) {
+            try (ResultSet rows = query(read)) {
                 while (rows.next()) {
                     held.put(entities.get(rows.getInt(1) - 1), new Share(rows.getLong(2), member(rows)));
                 }
@@ -57,8 +56,7 @@ final class RollupTables {
         List<Share> shares = List.copyOf(changes.shares().values());
         List<Group> groups = List.copyOf(changes.differences().keySet());
         List<Difference> differences = List.copyOf(changes.differences().values());
-        try (PreparedStatement write =
-                tx.prepareStatement(statements.chain("replace-members", "add-to-parts", "demand-members"))) {
+        try (PreparedStatement write = prepare(tx, "replace-members", "add-to-parts", "demand-members")) {
             bind(
                     write,
                     texts(entities, EntityRef::tenant),
@@ -88,9 +86,9 @@ final class RollupTables {
     }
 
     Optional<Total> total(String tenant, String group, Connection tx) throws SQLException {
-        try (PreparedStatement read = tx.prepareStatement(statements.get("read-total"))) {
+        try (PreparedStatement read = prepare(tx, "read-total")) {
             bind(read, rollup, tenant, group);
-            try (ResultSet row = read.executeQuery()) {
+            try (ResultSet row = query(read)) {
                 return row.next()
                         ? Optional.of(new Total(
                                 row.getLong(1), row.getBigDecimal(2), row.getBigDecimal(3), row.getBigDecimal(4)))
@@ -100,10 +98,26 @@ final class RollupTables {
     }
 
     void empty(Connection tx) throws SQLException {
-        try (PreparedStatement empty = tx.prepareStatement(statements.chain("empty-members", "empty-parts"))) {
+        try (PreparedStatement empty = prepare(tx, "empty-members", "empty-parts")) {
             bind(empty, rollup, rollup);
             empty.execute();
         }
+    }
+
+    /** Plans the statements by index, then restores the settings: the application may go on using the transaction. */
+    private PreparedStatement prepare(Connection tx, String... names) throws SQLException {
+        List<String> all = new ArrayList<>(List.of("save-planner-settings", "plan-by-index"));
+        all.addAll(List.of(names));
+        all.add("restore-planner-settings");
+        return tx.prepareStatement(statements.chain(all.toArray(String[]::new)));
+    }
+
+    /** Skips the results of the two statements that {@link #prepare} puts first. */
+    private static ResultSet query(PreparedStatement statement) throws SQLException {
+        statement.execute();
+        statement.getMoreResults();
+        statement.getMoreResults();
+        return statement.getResultSet();
     }
 
     private static void bind(PreparedStatement statement, Object... parameters) throws SQLException {

@@ -7,8 +7,9 @@ insert into ${schema}.queue_undecided (tenant_seq, position, instance, entity_no
 select (select l.tenant_seq from ${schema}.log l where l.stream = ? and l.partition = ? and l.position = n.position),
        n.position, n.instance, n.entity_no, n.version
   from unnest(?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[]) n (position, instance, entity_no, version)
-  join ${schema}.queue_instance i on i.no = n.instance and i.removed_at is null
-  join ${schema}.queue_block b on b.instance = n.instance and b.entity_no = n.entity_no
- where not exists (select from ${schema}.queue_delivered d
-                    where d.instance = n.instance and d.entity_no = n.entity_no and d.version >= n.version)
+ cross join lateral (select k.removed_at from ${schema}.queue_instance k where k.no = n.instance limit 1) i
+ cross join lateral (select from ${schema}.queue_block k where k.instance = n.instance and k.entity_no = n.entity_no limit 1) b
+ where i.removed_at is null
+   and not exists (select from ${schema}.queue_delivered d
+                    where d.instance = n.instance and d.entity_no = n.entity_no and d.version >= n.version offset 0)
 on conflict do nothing

@@ -11,13 +11,7 @@
 -- MUST stay a chain, for the reasons in append-one.sql. MUST NOT insert the entity: expecting 7 of an absent one created it once.
 -- The expected version is compared anew with what the lock's last holder committed.
 with changed as (
-    update ${schema}.entity e
-       set version = e.version + 1,
-           deleted = ?,
-           source_version = coalesce(?, e.source_version),
-           state = coalesce(?::jsonb, case when not ? then e.state end)
-     where e.tenant = ? and e.type = ? and e.id = ? and e.version = ? and (e.source_version >= ?) is not true
-    returning e.no, e.version, e.deleted
+    select * from ${schema}.advance_entity(?, ?, ?::jsonb, ?, ?, ?, ?, ?, ?)
 ), written as (
     insert into ${schema}.event (entity_no, version, id, size, type, deleted, streams, payload, headers)
     select c.no, c.version, ?, ?, ?, c.deleted, array[?::integer], ?::jsonb, ?::jsonb from changed c

@@ -5,6 +5,7 @@
 insert into ${schema}.queue_block (partition, instance, entity_no, attempts, parked, cause, queue, tenant)
 select ?::integer, n.instance, n.entity_no, n.attempts, n.parked, n.cause, i.queue, i.tenant
   from unnest(?::bigint[], ?::bigint[], ?::integer[], ?::boolean[], ?::text[]) n (instance, entity_no, attempts, parked, cause)
-  join ${schema}.queue_instance i on i.no = n.instance and i.removed_at is null
+ cross join lateral (select k.queue, k.tenant, k.removed_at from ${schema}.queue_instance k where k.no = n.instance limit 1) i
+ where i.removed_at is null
 on conflict (instance, entity_no) do update
    set attempts = excluded.attempts, parked = excluded.parked, cause = excluded.cause, tried_at = excluded.tried_at

@@ -4,6 +4,7 @@
 -- Reads: parked_entity and parked_event by ranges of their primary keys, all that the child has set aside: asked only where records
 -- are gone from the log before the cursor, which is rarer than any index on positions would be worth · Locks: nothing
 select count(*)
-  from ${schema}.parked_entity e
-  join ${schema}.parked_event p on p.attachment = e.attachment and p.entity_no = e.entity_no
- where e.attachment = ? and e.partition = ? and p.position >= ? and p.position < ?
+  from (select k.attachment, k.entity_no from ${schema}.parked_entity k where k.attachment = ? and k.partition = ?) e
+ cross join lateral (select from ${schema}.parked_event p
+                      where p.attachment = e.attachment and p.entity_no = e.entity_no and p.position >= ? and p.position < ?
+                     offset 0) p

@@ -2,5 +2,4 @@
 -- Parameters: tenant, type, id
 -- Reads: entity · Locks: nothing · Index: entity_tenant_type_id_key
 select version, source_version, state::text, deleted
-  from ${schema}.entity
- where tenant = ? and type = ? and id = ?
+  from ${schema}.find_entity(?, ?, ?)

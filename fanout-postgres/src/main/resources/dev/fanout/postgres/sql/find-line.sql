@@ -4,5 +4,4 @@
 -- Reads: queue_instance by queue_instance_id · Locks: nothing
 select i.no, i.tenant, i.id
   from ${schema}.queue_instance i
-  join ${schema}.queue q on q.no = i.queue
- where q.name = ? and i.tenant = ? and i.id = ? and i.removed_at is null
+ where i.queue = (select q.no from ${schema}.queue q where q.name = ?) and i.tenant = ? and i.id = ? and i.removed_at is null

@@ -6,4 +6,4 @@ select n.stream
  where exists (select from ${schema}.event v
                 where v.occurred_at < timestamptz 'epoch' + ?::bigint * interval '1 microsecond'
                   and v.streams @> array[n.stream]
-                  and exists (select from ${schema}.event s where s.entity_no = v.entity_no and s.version = v.version + 1))
+                  and exists (select from ${schema}.event s where s.entity_no = v.entity_no and s.version = v.version + 1 offset 0))

@@ -3,6 +3,5 @@
 -- Reads: entity by its unique key, event by (entity, version) · Locks: nothing; the append holds the entity's lock by then
 -- Returns the numbers of the streams, as the event has recorded them.
 select v.streams
-  from ${schema}.entity e
-  join ${schema}.event v on v.entity_no = e.no
- where e.tenant = ? and e.type = ? and e.id = ? and v.version = ?
+  from ${schema}.find_entity(?, ?, ?) e
+ cross join lateral ${schema}.find_streams(e.no, ?) v

@@ -10,5 +10,5 @@ select g.entity_no, t.tenant, t.type, t.id, g.version,
          group by o.entity_no
          order by o.entity_no
          limit ?) g
-  join ${schema}.entity t on t.no = g.entity_no
+ cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = g.entity_no limit 1) t
  order by g.entity_no

@@ -11,6 +11,6 @@ select t.tenant, t.type, t.id, w.version, e.id, b.cause, b.attempts, b.micros, b
          order by o.tried_at, o.entity_no limit ?) b
  cross join lateral (select min(u.version) as version, count(*) as waiting from ${schema}.queue_undecided u
                       where u.instance = b.instance and u.entity_no = b.entity_no) w
-  join ${schema}.entity t on t.no = b.entity_no
-  join ${schema}.event e on e.entity_no = b.entity_no and e.version = w.version
+ cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = b.entity_no limit 1) t
+ cross join lateral (select v.id from ${schema}.event v where v.entity_no = b.entity_no and v.version = w.version limit 1) e
  order by b.tried_at, b.entity_no

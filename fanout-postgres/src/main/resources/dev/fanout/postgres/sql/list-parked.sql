@@ -8,6 +8,6 @@ select t.tenant, t.type, t.id, b.version, e.id, b.cause, b.attempts,
   from (select * from ${schema}.parked_entity o
          where o.attachment = ?
          order by o.parked_at, o.entity_no limit ?) b
-  join ${schema}.entity t on t.no = b.entity_no
-  join ${schema}.event e on e.entity_no = b.entity_no and e.version = b.version
+ cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = b.entity_no limit 1) t
+ cross join lateral (select v.id from ${schema}.event v where v.entity_no = b.entity_no and v.version = b.version limit 1) e
  order by b.parked_at, b.entity_no

@@ -10,6 +10,8 @@
 -- What came after such an event of the same entity stays, too: versions go from the first on, so that no history has a hole, and the key of an
 -- append, which is on its first event, goes before the others.
 -- The newest event of an entity stays: its successor is looked for.
+-- The waiting entities are searched in a sorted array (width_bucket is a binary search), and OFFSET 0 keeps the successor test an index
+-- probe: without statistics, the planner runs either join as a nested loop over all rows.
 with oldest as materialized (
     select least((select min(l.event_seq) from ${schema}.log l), (select min(o.event_seq) from ${schema}.outbox o)) as seq
 ), waiting as materialized (
@@ -24,16 +26,21 @@ with oldest as materialized (
             union all
             select t.entity_no, t.version from ${schema}.tenant_log t) w
      group by w.entity_no
+), sorted as materialized (
+    select coalesce(pg_catalog.array_agg(w.entity_no order by w.entity_no), '{}') as entities,
+           pg_catalog.array_agg(w.version order by w.entity_no) as versions
+      from waiting w
 ), old as materialized (
-    select v.seq
+    select v.ctid
       from ${schema}.event v
+     cross join lateral (select pg_catalog.width_bucket(v.entity_no, (select s.entities from sorted s)) as nth offset 0) w
      where v.seq > ? and v.seq < coalesce((select o.seq from oldest o), 9223372036854775807)
        and v.occurred_at < timestamptz 'epoch' + ?::bigint * interval '1 microsecond'
-       and exists (select from ${schema}.event s where s.entity_no = v.entity_no and s.version = v.version + 1)
-       and not exists (select from waiting w where w.entity_no = v.entity_no and w.version <= v.version)
+       and exists (select from ${schema}.event s where s.entity_no = v.entity_no and s.version = v.version + 1 offset 0)
+       and ((select s.entities from sorted s)[w.nth] = v.entity_no and (select s.versions from sorted s)[w.nth] <= v.version) is not true
      order by v.seq limit ?
 ), removed as (
-    delete from ${schema}.event e using old o where e.seq = o.seq returning e.seq, e.streams
+    delete from ${schema}.event e where e.ctid = any (array(select o.ctid from old o)) returning e.seq, e.streams
 ), noted as (
     insert into ${schema}.pruned as p (stream, before)
     select distinct s.no, timestamptz 'epoch' + ?::bigint * interval '1 microsecond'

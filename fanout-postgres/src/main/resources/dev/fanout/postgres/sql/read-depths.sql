@@ -7,8 +7,7 @@ select i.tenant, i.id, l.items + h.items, h.dead,
        coalesce((date_part('epoch', clock_timestamp() - least(l.oldest, h.oldest)) * 1000000)::bigint, 0)
   from (select i.no, i.tenant, i.id
           from ${schema}.queue_instance i
-          join ${schema}.queue q on q.no = i.queue
-         where q.name = ? and i.tenant = ? and (?::text is null or i.id = ?) and i.removed_at is null
+         where i.queue = (select q.no from ${schema}.queue q where q.name = ?) and i.tenant = ? and (?::text is null or i.id = ?) and i.removed_at is null
          order by i.id limit ?) i
  cross join lateral (select coalesce((select f.floor from ${schema}.queue_flight f
                                        where f.instance = i.no order by f.step desc limit 1), 0) as floor offset 0) f

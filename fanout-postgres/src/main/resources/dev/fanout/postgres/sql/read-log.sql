@@ -18,7 +18,7 @@ select s.position, (date_part('epoch', s.committed_at) * 1000000)::bigint,
          cross join lateral (select v.entity_no, v.version, v.size, v.id, v.type, v.deleted, v.headers, v.occurred_at, v.payload,
                                     t.tenant, t.type as entity_type, t.id as entity_id
                                from ${schema}.event v
-                               join ${schema}.entity t on t.no = v.entity_no
+                              cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = v.entity_no limit 1) t
                               where v.seq = l.event_seq
                              offset 0) e) s
  where s.bytes <= ? or s.nth = 1

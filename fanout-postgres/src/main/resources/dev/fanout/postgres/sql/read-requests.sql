@@ -3,7 +3,7 @@
 -- Reads: parked_entity by parked_entity_wish, which holds only open requests; entity by primary key · Locks: nothing
 select b.entity_no, t.tenant, t.type, t.id, b.wish, b.wish_up_to, b.asks
   from ${schema}.parked_entity b
-  join ${schema}.entity t on t.no = b.entity_no
+ cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = b.entity_no limit 1) t
  where b.attachment = ? and b.partition = ? and b.wish is not null
  order by b.asked_at, b.entity_no
  limit ?

@@ -16,7 +16,7 @@ select 0::bigint, 0::bigint,
                count(*) over () as found
           from (select v.*, v.streams @> array[?::integer] as appended, t.tenant, t.type as entity_type, t.id as entity_id
                   from unnest(?::bigint[]) with ordinality n (no, nth)
-                  join ${schema}.entity t on t.no = n.no
+                 cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = n.no limit 1) t
                  cross join lateral (select h.entity_no, h.version, h.size, h.id, h.type, h.deleted, h.headers, h.occurred_at, h.payload, h.streams
                                        from ${schema}.event h
                                       where h.entity_no = n.no and h.version > case n.nth when 1 then ?::bigint else 0 end

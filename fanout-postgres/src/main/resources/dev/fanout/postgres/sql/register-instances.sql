@@ -14,8 +14,8 @@ with wanted as materialized (
      cross join unnest(?::text[], ?::text[], ?::text[], ?::integer[], ?::integer[], ?::text[], ?::text[], ?::text[], ?::text[])
                 n (tenant, id, policy, in_flight, depth_limit, filter, function, config, start)
      cross join lateral (select p.attachment, p.stream, ?::integer as queue, n.*) w
-      left join ${schema}.queue_instance k
-             on k.queue = w.queue and k.tenant = w.tenant and k.id = w.id and k.removed_at is null
+      left join lateral (select i.no from ${schema}.queue_instance i
+                          where i.queue = w.queue and i.tenant = w.tenant and i.id = w.id and i.removed_at is null limit 1) k on true
 ), locked as materialized (
     select i.no from ${schema}.queue_instance i where i.no = any (array(select w.known from wanted w)) order by i.no for no key update
 ), changed as (

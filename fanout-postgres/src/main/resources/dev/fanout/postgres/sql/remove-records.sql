@@ -1,14 +1,15 @@
 -- Removes the oldest records of a partition: those before a moment, and never the last one, which the partition's head is read from.
 -- Parameters: 1 stream · 2 partition · 3 first position · 4 stream · 5 partition · 6 first position · 7 moment (microseconds) ·
---   8 how many at the most · 9 stream · 10 partition · 11 moment (microseconds) · 12 stream · 13 partition · 14 first position
+--   8 how many at the most · 9 moment (microseconds) · 10 stream · 11 partition · 12 first position
 -- The moment comes from the caller, who has compared the clock with another: MUST NOT be read here.
 -- Reads: log, one probe where nothing is old enough; event and entity by primary key for records that were numbered
 -- Writes: log, tenant_log · Locks: the rows that it removes, which nobody else locks
 -- What a tenant's number comes from goes with its record, but for the tenant's last: the next number is one more than that.
 -- committed_at never falls within a partition, so what is removed is its beginning, without holes.
+-- Both deletes go by ctid: without statistics, a join compares every record of the partition with every row of the batch.
 -- Returns how many were removed, and the position behind the last of them.
 with oldest as materialized (
-    select l.position from ${schema}.log l
+    select l.ctid, l.position, l.committed_at from ${schema}.log l
      where l.stream = ? and l.partition = ? and l.position >= ?
        and (select f.committed_at from ${schema}.log f
              where f.stream = ? and f.partition = ? and f.position >= ?
@@ -17,12 +18,12 @@ with oldest as materialized (
      limit ?
 ), removed as (
     delete from ${schema}.log l
-     using oldest o
-     where l.stream = ? and l.partition = ? and l.position = o.position
-       and l.committed_at < timestamptz 'epoch' + ?::bigint * interval '1 microsecond'
-       and l.position < (select h.position from ${schema}.log h
-                          where h.stream = ? and h.partition = ?
-                          order by h.position desc limit 1)
+     where l.ctid = any (array(
+           select o.ctid from oldest o
+            where o.committed_at < timestamptz 'epoch' + ?::bigint * interval '1 microsecond'
+              and o.position < (select h.position from ${schema}.log h
+                                 where h.stream = ? and h.partition = ?
+                                 order by h.position desc limit 1)))
     returning l.stream, l.position, l.event_seq, l.tenant_seq
 ), passed as materialized (
     select r.stream, n.tenant, max(r.tenant_seq) as tenant_seq
@@ -33,10 +34,15 @@ with oldest as materialized (
      group by r.stream, n.tenant
 ), forgotten as (
     delete from ${schema}.tenant_log g
-     using passed p
-     where g.stream = p.stream and g.tenant = p.tenant and g.tenant_seq <= p.tenant_seq
-       and g.tenant_seq < (select h.tenant_seq from ${schema}.tenant_log h
-                            where h.stream = p.stream and h.tenant = p.tenant
-                            order by h.tenant_seq desc limit 1)
+     where g.ctid = any (array(
+           select o.ctid
+             from passed p
+            cross join lateral (select h.tenant_seq from ${schema}.tenant_log h
+                                 where h.stream = p.stream and h.tenant = p.tenant
+                                 order by h.tenant_seq desc limit 1) newest
+            cross join lateral (select t.ctid from ${schema}.tenant_log t
+                                 where t.stream = p.stream and t.tenant = p.tenant
+                                   and t.tenant_seq <= least(p.tenant_seq, newest.tenant_seq - 1)
+                                offset 0) o))
 )
 select count(*), coalesce(max(position) + 1, ?) from removed

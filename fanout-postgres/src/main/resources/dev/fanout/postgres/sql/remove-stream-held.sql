@@ -5,11 +5,9 @@
 delete from ${schema}.queue_held
  where ctid = any (array(
        select w.ctid
-         from ${schema}.attachment a
-         join ${schema}.queue q on q.name = a.child
-         join ${schema}.queue_instance i on i.queue = q.no
-         join ${schema}.queue_held w on w.instance = i.no
-        where a.stream = ? and a.detached_at is not null
-        order by w.instance, w.entity_no, w.no
-        limit ?
-          for update of w))
+         from (select k.no from ${schema}.queue_instance k
+                where k.queue = any (array(select q.no from ${schema}.attachment a join ${schema}.queue q on q.name = a.child
+                                            where a.stream = ? and a.detached_at is not null))
+                order by k.no offset 0) i
+        cross join lateral (select x.ctid from ${schema}.queue_held x where x.instance = i.no order by x.entity_no, x.no for update) w
+        limit ?))

@@ -11,8 +11,8 @@ with gone as materialized (
      where a.stream = ? and a.detached_at is not null
      limit ?
 ), flight as (
-    delete from ${schema}.queue_flight f using gone g where f.instance = g.no
+    delete from ${schema}.queue_flight f where f.instance = any (array(select g.no from gone g))
 ), behind as (
-    delete from ${schema}.queue_behind b using gone g where b.instance = g.no
+    delete from ${schema}.queue_behind b where b.instance = any (array(select g.no from gone g))
 )
-delete from ${schema}.queue_instance i using gone g where i.no = g.no
+delete from ${schema}.queue_instance i where i.no = any (array(select g.no from gone g))

@@ -9,4 +9,4 @@ update ${schema}.parked_event p
   join ${schema}.attachment a on a.child = r.child
  where r.no = ? and p.attachment = r.attachment and p.replayed
    and exists (select from ${schema}.parked_event o
-                where o.attachment = a.no and o.entity_no = p.entity_no and o.version = p.version and not o.replayed)
+                where o.attachment = a.no and o.entity_no = p.entity_no and o.version = p.version and not o.replayed offset 0)

@@ -18,7 +18,7 @@ select 'lease', l.node, l.token, l.resource, null, 0, null, null, l.ended and l.
 union all
 select 'head', s.no, h.position + 1, null, null, p.partition, null, null, false
   from ${schema}.stream s
- cross join lateral generate_series(0, s.partitions - 1) p (partition)
+ cross join lateral (select ${schema}.span(0, s.partitions)::integer as partition) p
  cross join lateral (select g.position from ${schema}.log g
                       where g.stream = s.no and g.partition = p.partition
                       order by g.position desc limit 1) h

@@ -4,9 +4,8 @@
 --   left to the next sweep
 delete from ${schema}.queue_delivered
  where ctid = any (array(
-       select d.ctid
-         from ${schema}.queue_instance r
-         join ${schema}.queue_delivered d on d.instance = r.no
-        where r.removed_at is not null and not pg_catalog.pg_is_in_recovery()
-        limit ?
-          for update of d skip locked))
+       select w.ctid
+         from (select k.no from ${schema}.queue_instance k where k.removed_at is not null order by k.removed_at offset 0) r
+        cross join lateral (select d.ctid from ${schema}.queue_delivered d where d.instance = r.no for update skip locked) w
+        where not pg_catalog.pg_is_in_recovery()
+        limit ?))

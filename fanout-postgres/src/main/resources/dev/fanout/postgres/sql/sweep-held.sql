@@ -3,9 +3,8 @@
 -- Reads: queue_instance by queue_instance_removed · Writes: queue_held · Locks: those rows; what is locked just now is left to the next sweep
 delete from ${schema}.queue_held
  where ctid = any (array(
-       select h.ctid
-         from ${schema}.queue_instance r
-         join ${schema}.queue_held h on h.instance = r.no
-        where r.removed_at is not null and not pg_catalog.pg_is_in_recovery()
-        limit ?
-          for update of h skip locked))
+       select w.ctid
+         from (select k.no from ${schema}.queue_instance k where k.removed_at is not null order by k.removed_at offset 0) r
+        cross join lateral (select h.ctid from ${schema}.queue_held h where h.instance = r.no for update skip locked) w
+        where not pg_catalog.pg_is_in_recovery()
+        limit ?))

@@ -9,13 +9,13 @@ with gone as (
            select i.ctid
              from ${schema}.queue_instance i
             where i.removed_at < pg_catalog.clock_timestamp() - interval '1 hour' and not pg_catalog.pg_is_in_recovery()
-              and not exists (select from ${schema}.queue_item w where w.instance = i.no)
-              and not exists (select from ${schema}.queue_held h where h.instance = i.no)
-              and not exists (select from ${schema}.queue_delivered d where d.instance = i.no)
+              and not exists (select from ${schema}.queue_item w where w.instance = i.no offset 0)
+              and not exists (select from ${schema}.queue_held h where h.instance = i.no offset 0)
+              and not exists (select from ${schema}.queue_delivered d where d.instance = i.no offset 0)
             limit ?
               for update skip locked))
     returning no
 ), flight as (
-    delete from ${schema}.queue_flight f using gone g where f.instance = g.no
+    delete from ${schema}.queue_flight f where f.instance = any (array(select g.no from gone g))
 )
-delete from ${schema}.queue_behind b using gone g where b.instance = g.no
+delete from ${schema}.queue_behind b where b.instance = any (array(select g.no from gone g))

@@ -3,9 +3,8 @@
 -- Reads: queue_instance by queue_instance_removed · Writes: queue_item · Locks: those rows; what is locked just now is left to the next sweep
 delete from ${schema}.queue_item
  where ctid = any (array(
-       select i.ctid
-         from ${schema}.queue_instance r
-         join ${schema}.queue_item i on i.instance = r.no
-        where r.removed_at is not null and not pg_catalog.pg_is_in_recovery()
-        limit ?
-          for update of i skip locked))
+       select w.ctid
+         from (select k.no from ${schema}.queue_instance k where k.removed_at is not null order by k.removed_at offset 0) r
+        cross join lateral (select i.ctid from ${schema}.queue_item i where i.instance = r.no for update skip locked) w
+        where not pg_catalog.pg_is_in_recovery()
+        limit ?))

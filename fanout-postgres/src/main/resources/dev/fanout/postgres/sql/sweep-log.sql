@@ -14,4 +14,4 @@ with recursive streams (no) as (
      limit 1
 )
 delete from ${schema}.log
- where ctid = any (array(select l.ctid from gone join ${schema}.log l on l.stream = gone.no limit ?))
+ where ctid = any (array(select l.ctid from ${schema}.log l where l.stream = (select g.no from gone g) limit ?))

@@ -15,4 +15,4 @@ with recursive streams (no) as (
      limit 1
 )
 delete from ${schema}.tenant_log
- where ctid = any (array(select l.ctid from gone join ${schema}.tenant_log l on l.stream = gone.no limit ?))
+ where ctid = any (array(select l.ctid from ${schema}.tenant_log l where l.stream = (select g.no from gone g) limit ?))

@@ -194,6 +194,22 @@ class StatementFilesTest {
                                 .doesNotContainPattern(WHOLE_SCAN)));
     }
 
+    /** Plans every statement of the store in a database that has the schema. */
+    static void planEveryStatement(TestDatabase database) throws IOException, URISyntaxException, SQLException {
+        try (Connection connection = database.connect()) {
+            for (String name : names()) {
+                for (String part : parts(name)) {
+                    plan(connection, part);
+                }
+            }
+        }
+    }
+
+    /** Returns the plan that a session caches for a statement under plan-by-index.sql. */
+    static String genericPlan(TestDatabase database, String name) throws SQLException {
+        return genericPlan(database, "explain", parts(name).get(0));
+    }
+
     private static String genericPlan(TestDatabase database, String explain, String sql) throws SQLException {
         int parameters = (int) PARAMETER.matcher(sql).results().count();
         try (Connection connection = database.connect();
