@@ -157,7 +157,7 @@ public final class Append {
     /**
      * Adds an event.
      *
-     * @param type what happened, such as {@code asset.renamed}
+     * @param type what happened, such as {@code asset.renamed}; 1 to 127 printable characters
      * @param payload the object to encode as the facts; null for the JSON value {@code null}
      * @return the append
      * @throws IllegalArgumentException if the type is not a valid name
@@ -210,14 +210,16 @@ public final class Append {
     /**
      * Adds a header to every event of this append.
      *
-     * @param name the header's name
-     * @param value its text
+     * @param name the header's name; 1 to 127 printable characters
+     * @param value its text; 0 to 8,192 characters
      * @return the append
-     * @throws IllegalArgumentException if either is empty, or can't be stored
+     * @throws IllegalArgumentException if either is invalid
      */
     public Append header(String name, String value) {
-        Names.check("header name", name);
-        Names.checkText("value of header " + name, value, MAX_HEADER);
+        Names.checkPrintable("header name", name);
+        if (!"".equals(value)) {
+            Names.checkText("value of header " + name, value, MAX_HEADER);
+        }
         Draft draft = new Draft(this);
         draft.headers.put(name, value);
         return new Append(draft);
@@ -363,7 +365,7 @@ public final class Append {
 
     private Append withEvent(String type, Content payload, boolean deleted) {
         Draft draft = new Draft(this);
-        draft.events.add(new NewEvent(Names.check("event type", type), payload, deleted));
+        draft.events.add(new NewEvent(Names.checkPrintable("event type", type), payload, deleted));
         return new Append(draft);
     }
 

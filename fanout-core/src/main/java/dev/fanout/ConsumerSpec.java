@@ -64,8 +64,8 @@ public record ConsumerSpec(
             throw new IllegalArgumentException("concurrency " + concurrency + "; use 1 to " + MOST);
         }
         if ((tenant == null) != (instance == null)) {
-            throw new IllegalArgumentException(
-                    "an instance is named by tenant and id; got " + tenant + " and " + instance);
+            throw new IllegalArgumentException("an instance is named by tenant and id; got " + Texts.quoted(tenant)
+                    + " and " + Texts.quoted(instance));
         }
         if (tenant != null && instance != null) {
             InstanceSpec.of(EntityRef.checkTenant(tenant), instance);

@@ -10,8 +10,10 @@ import java.util.Objects;
  * References compare by value and order by tenant, type and id, which is also the order in which a batch locks
  * entities.
  *
- * @param tenant whose entity it is; {@value #DEFAULT_TENANT} where the application has no tenants
- * @param type what kind of entity it is, such as {@code asset}; streams choose what they carry by it
+ * @param tenant whose entity it is; {@value #DEFAULT_TENANT} where the application has no tenants; 1 to 127
+ *     printable characters
+ * @param type what kind of entity it is, such as {@code asset}; streams choose what they carry by it; 1 to 127
+ *     printable characters
  * @param id which one of its type, unique within tenant and type; 1 to 512 characters
  */
 public record EntityRef(String tenant, String type, String id) implements Comparable<EntityRef> {
@@ -24,11 +26,11 @@ public record EntityRef(String tenant, String type, String id) implements Compar
     /**
      * Checks the three parts.
      *
-     * @throws IllegalArgumentException if a part is empty, too long, or holds a character that PostgreSQL can't store
+     * @throws IllegalArgumentException if a part is empty, too long, or holds a character that is not allowed in it
      */
     public EntityRef {
-        Names.check("tenant", tenant);
-        Names.check("entity type", type);
+        Names.checkPrintable("tenant", tenant);
+        Names.checkPrintable("entity type", type);
         Names.checkText("entity id", id, MAX_ID);
     }
 
@@ -40,7 +42,7 @@ public record EntityRef(String tenant, String type, String id) implements Compar
      * @throws IllegalArgumentException if no tenant can have it
      */
     public static String checkTenant(String tenant) {
-        return Names.check("tenant", Objects.requireNonNull(tenant, "tenant"));
+        return Names.checkPrintable("tenant", Objects.requireNonNull(tenant, "tenant"));
     }
 
     /**
@@ -64,9 +66,17 @@ public record EntityRef(String tenant, String type, String id) implements Compar
         return byType != 0 ? byType : id.compareTo(other.id);
     }
 
-    /** Returns {@code tenant/type/id}, for messages. */
+    /**
+     * Returns {@code tenant/type/id} on one line, for messages. A slash or backslash in the tenant or the type gets a
+     * backslash before it, and unprintable characters of the id are shown as Java escapes.
+     */
     @Override
     public String toString() {
-        return tenant + "/" + type + "/" + id;
+        return segment(tenant) + "/" + segment(type) + "/" + Texts.escaped(id);
+    }
+
+    /** Without this, entities of the tenants {@code a} and {@code a/b} could have the same text. */
+    private static String segment(String name) {
+        return name.replace("\\", "\\\\").replace("/", "\\/");
     }
 }

@@ -14,7 +14,7 @@ public class FanoutException extends RuntimeException {
      * @param message what went wrong and what to do
      */
     public FanoutException(String message) {
-        super(message);
+        super(oneLine(message));
     }
 
     /**
@@ -24,6 +24,18 @@ public class FanoutException extends RuntimeException {
      * @param cause what it follows from, or null
      */
     public FanoutException(String message, @Nullable Throwable cause) {
-        super(message, cause);
+        super(oneLine(message), cause);
+    }
+
+    /**
+     * Formats text the way fanout's exception messages and log lines show it. Control characters, line separators,
+     * bidirectional controls and unpaired surrogates become Java escapes such as {@code \n}, so the text cannot start
+     * or disguise a log line. A result over 4,000 characters loses its middle.
+     *
+     * @param text any text, or null
+     * @return a single line of at most 4,000 characters
+     */
+    public static String oneLine(@Nullable String text) {
+        return Texts.oneLine(String.valueOf(text), 4_000);
     }
 }

@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An event passes if its type is one of those named and every condition holds. Types are exact ({@code asset.renamed})
  * or a prefix that ends in {@code .*} ({@code asset.*} is all that begins with {@code asset.}, and not {@code asset}).
- * The payload is read once for all conditions, and not at all if the type decides.
+ * An asterisk that is part of a type is written {@code \*}. The payload is read once for all conditions, and not at all if the type decides.
  *
- * <p>A path steps through the members of JSON objects: {@code payload.owner.name}. What stands there is compared as
+ * <p>A path steps through the members of JSON objects: {@code payload.owner.name}. A key that contains a dot,
+ * white space or other punctuation is a JSON string in brackets: {@code payload.labels["app.version"]}. What stands there is compared as
  * JSON values of the same kind: text by its characters (upper and lower case differ), numbers by value ({@code 1} equals
  * {@code 1.0} and {@code 10e-1}), {@code true}, {@code false} and {@code null} with themselves; text never equals a
  * number. An object or an array equals nothing and is never looked into, but it exists, as the value {@code null} does.
@@ -39,8 +40,7 @@ public final class Filter {
     private static final int MAX_CONDITIONS = 64;
     private static final int MAX_VALUES = 1024;
     private static final String ANY_SUFFIX = ".*";
-    private static final Pattern PATH =
-            Pattern.compile("payload(\\.[^\\s\\p{Cntrl}.,:*\"'\\\\\\[\\]{}()]{1,127}){1,16}");
+    private static final Pattern UNESCAPED_ASTERISK = Pattern.compile("(?<!\\\\)\\*");
 
     private final Set<String> types;
     private final Set<String> prefixes;
@@ -75,11 +75,7 @@ public final class Filter {
         public Condition {
             Objects.requireNonNull(operator, "operator");
             Objects.requireNonNull(values, "values");
-            if (!PATH.matcher(Objects.requireNonNull(path, "path")).matches()) {
-                throw new IllegalArgumentException("invalid path '" + path + "': write payload.<member> or"
-                        + " payload.<member>.<member>, up to 16 members of objects, each without white space, quotes,"
-                        + " brackets and any of . , : *");
-            }
+            path = FilterPath.canonical(Objects.requireNonNull(path, "path"));
             values = List.copyOf(
                     new TreeSet<>(values.stream().map(Literals::canonical).toList()));
             if (operator == Operator.IN && values.size() == 1) {
@@ -95,7 +91,8 @@ public final class Filter {
                 case EXISTS -> values == 0;
             };
             if (!fits) {
-                throw new IllegalArgumentException("condition on " + path + " has " + values + " values; "
+                throw new IllegalArgumentException("condition on " + Texts.oneLine(path, 200) + " has " + values
+                        + " values; "
                         + (operator == Operator.EXISTS
                                 ? "exists takes none"
                                 : operator == Operator.EQUALS ? "equals takes one" : "in takes 1 to " + MAX_VALUES));
@@ -178,17 +175,32 @@ public final class Filter {
         for (String pattern : patterns) {
             Objects.requireNonNull(pattern, "type");
             boolean prefix = pattern.endsWith(ANY_SUFFIX);
-            String name = prefix ? pattern.substring(0, pattern.length() - ANY_SUFFIX.length()) : pattern;
-            try {
-                Names.check("event type", name);
-            } catch (IllegalArgumentException malformed) {
-                throw new IllegalArgumentException("invalid type pattern '" + pattern
-                        + "': write a type such as 'asset.renamed', a prefix such as 'asset.*', or use anyType() ("
-                        + malformed.getMessage() + ")");
-            }
+            String name = typeName(pattern, prefix);
             (prefix ? prefixes : types).add(prefix ? name + "." : name);
         }
         return new Filter(types, prefixes, conditions);
+    }
+
+    /** An asterisk that belongs to the name must be escaped, so that a mistyped wildcard is an error. */
+    private static String typeName(String pattern, boolean prefix) {
+        String name = prefix ? pattern.substring(0, pattern.length() - ANY_SUFFIX.length()) : pattern;
+        if (UNESCAPED_ASTERISK.matcher(name).find()) {
+            throw invalidPattern(pattern, "write \\* for an asterisk that is part of the type");
+        }
+        try {
+            return Names.checkPrintable("event type", name.replace("\\*", "*"));
+        } catch (IllegalArgumentException malformed) {
+            throw invalidPattern(pattern, malformed.getMessage());
+        }
+    }
+
+    private static IllegalArgumentException invalidPattern(String pattern, @Nullable String why) {
+        return new IllegalArgumentException("invalid type pattern " + Texts.quoted(pattern)
+                + ": write a type such as 'asset.renamed', a prefix such as 'asset.*', or use anyType() (" + why + ")");
+    }
+
+    private static String escaped(String name) {
+        return name.replace("*", "\\*");
     }
 
     /**
@@ -331,7 +343,8 @@ public final class Filter {
     }
 
     private List<String> patterns() {
-        return Stream.concat(types.stream(), prefixes.stream().map(prefix -> prefix + "*"))
+        return Stream.concat(
+                        types.stream().map(Filter::escaped), prefixes.stream().map(prefix -> escaped(prefix) + "*"))
                 .sorted()
                 .toList();
     }

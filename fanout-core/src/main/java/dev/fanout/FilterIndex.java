@@ -30,7 +30,8 @@ public final class FilterIndex<V> {
     /** A filter that wants one of more values than this at a path is not found by them. */
     private static final int MOST_VALUES = 16;
 
-    private static final String ANY = "*";
+    /** The wildcard in index keys. NUL, because an event type may contain an asterisk. */
+    private static final String ANY = "\0";
 
     private final Map<V, Placed<V>> all = new HashMap<>();
     private final Map<Place, Set<Placed<V>>> places = new HashMap<>();

@@ -61,7 +61,8 @@ record FilterText(List<String> types, List<Condition> conditions) {
         try {
             return new Parser(new JsonReader(json)).filter();
         } catch (CodecException malformed) {
-            throw new IllegalArgumentException("not a filter: " + json + ": " + malformed.getMessage(), malformed);
+            throw new IllegalArgumentException(
+                    "not a filter: " + Texts.oneLine(json, 300) + ": " + malformed.getMessage(), malformed);
         }
     }
 
@@ -90,7 +91,7 @@ record FilterText(List<String> types, List<Condition> conditions) {
                                     conditions.add(new Condition(path, Operator.EQUALS, List.of(Literals.read(json)))));
                         }
                     }
-                    default -> throw json.malformed("'type' or 'where' expected, not '" + name + "'");
+                    default -> throw json.malformed("'type' or 'where' expected, not " + Texts.quoted(name));
                 }
             });
             json.expectEnd();
@@ -113,7 +114,8 @@ record FilterText(List<String> types, List<Condition> conditions) {
                             throw json.malformed("'true' expected after 'exists'");
                         }
                     }
-                    default -> throw json.malformed("'path', 'equals', 'in' or 'exists' expected, not '" + name + "'");
+                    default ->
+                        throw json.malformed("'path', 'equals', 'in' or 'exists' expected, not " + Texts.quoted(name));
                 }
             });
             if (parts.path == null || parts.operator == null) {

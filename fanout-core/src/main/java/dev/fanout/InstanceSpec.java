@@ -88,7 +88,7 @@ public record InstanceSpec(
      * @throws IllegalArgumentException if a name is invalid or a number is out of range
      */
     public InstanceSpec {
-        Names.check("tenant", tenant);
+        Names.checkPrintable("tenant", tenant);
         Names.checkText("instance id", id, MAX_ID);
         Objects.requireNonNull(policy, "policy");
         Objects.requireNonNull(filter, "filter");
@@ -98,10 +98,11 @@ public record InstanceSpec(
         }
         if (inFlight < 1 || inFlight > MAX_IN_FLIGHT) {
             throw new IllegalArgumentException(
-                    "instance " + id + ": " + inFlight + " items in flight; use 1 to " + MAX_IN_FLIGHT);
+                    "instance " + Texts.quoted(id) + ": " + inFlight + " items in flight; use 1 to " + MAX_IN_FLIGHT);
         }
         if (depthLimit < 1) {
-            throw new IllegalArgumentException("instance " + id + ": depth limit " + depthLimit + "; use 1 or more");
+            throw new IllegalArgumentException(
+                    "instance " + Texts.quoted(id) + ": depth limit " + depthLimit + "; use 1 or more");
         }
     }
 

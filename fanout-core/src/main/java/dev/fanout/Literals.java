@@ -3,6 +3,7 @@ package dev.fanout;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -33,8 +34,15 @@ final class Literals {
         if (isNumber(value) && NUMBER.matcher(value.toString()).matches()) {
             return number(value.toString());
         }
-        throw new IllegalArgumentException("a filter can't compare with " + value + " ("
+        throw new IllegalArgumentException("a filter can't compare with " + shown(value) + " ("
                 + value.getClass().getName() + "): use text, a finite number, a boolean, or null");
+    }
+
+    /** Does not print collections, which may be huge or cyclic. */
+    private static String shown(Object value) {
+        return value instanceof Iterable<?> || value instanceof Map<?, ?>
+                ? "a collection"
+                : Texts.oneLine(value.toString(), 80);
     }
 
     private static boolean isNumber(Object value) {
@@ -63,7 +71,7 @@ final class Literals {
             return form;
         } catch (CodecException malformed) {
             throw new IllegalArgumentException(
-                    "'" + json + "' is neither JSON text nor a number, boolean or null", malformed);
+                    Texts.quoted(json) + " is neither JSON text nor a number, boolean or null", malformed);
         }
     }
 
@@ -150,7 +158,7 @@ final class Literals {
         try {
             return new BigInteger(digits).longValueExact();
         } catch (ArithmeticException | NumberFormatException absurd) {
-            throw new CodecException("it is not JSON: no number has the exponent " + digits, absurd);
+            throw new CodecException("it is not JSON: no number has the exponent " + Texts.oneLine(digits, 40), null);
         }
     }
 }

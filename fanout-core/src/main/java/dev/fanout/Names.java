@@ -3,22 +3,34 @@ package dev.fanout;
 
 import org.jspecify.annotations.Nullable;
 
-/** The one rule for names that end up in rows, in lease resources and in metrics. */
+/** Validates names and other text that fanout stores. */
 final class Names {
 
     static final int MAX_NAME = 127;
 
     private Names() {}
 
+    /** Checks the name of a stream, child, filter or node. These are parts of lease names and notifications. */
     static String check(String what, @Nullable String name) {
         if (name == null || !valid(name)) {
-            throw new IllegalArgumentException("invalid " + what + " " + quoted(name)
+            throw new IllegalArgumentException("invalid " + what + " " + Texts.quoted(name)
                     + ": use 1 to 127 letters, digits, '.', '_', ':' or '-', and start with a letter or a digit");
         }
         return name;
     }
 
-    /** By hand and not by a regular expression, since every append checks three names. */
+    /**
+     * Checks a tenant, an entity type, an event type or a header name. Tenant, entity type and id share one index
+     * entry, which PostgreSQL limits to 2,704 bytes; 127 + 127 + 512 characters take at most 2,298.
+     */
+    static String checkPrintable(String what, @Nullable String name) {
+        if (name == null || name.isEmpty() || name.length() > MAX_NAME || !Texts.isPrintable(name)) {
+            throw new IllegalArgumentException("invalid " + what + " " + Texts.quoted(name) + ": use 1 to " + MAX_NAME
+                    + " printable characters (no control characters, line separators or bidirectional controls)");
+        }
+        return name;
+    }
+
     private static boolean valid(String name) {
         int length = name.length();
         if (length == 0 || length > MAX_NAME || !letterOrDigit(name.charAt(0))) {
@@ -40,10 +52,10 @@ final class Names {
     static String checkText(String what, @Nullable String text, int max) {
         if (text == null || text.isEmpty() || text.length() > max) {
             throw new IllegalArgumentException(
-                    "invalid " + what + " " + quoted(text) + ": use 1 to " + max + " characters");
+                    "invalid " + what + " " + Texts.quoted(text) + ": use 1 to " + max + " characters");
         }
         if (!storable(text)) {
-            throw new IllegalArgumentException("invalid " + what + " " + quoted(text)
+            throw new IllegalArgumentException("invalid " + what + " " + Texts.quoted(text)
                     + ": PostgreSQL stores neither the NUL character nor half of a surrogate pair; remove it");
         }
         return text;
@@ -67,13 +79,5 @@ final class Names {
             }
         }
         return true;
-    }
-
-    private static String quoted(@Nullable String text) {
-        if (text == null) {
-            return "null";
-        }
-        String shown = text.length() > 80 ? text.substring(0, 80) + "…" : text;
-        return "'" + shown.replace('\0', '?') + "'";
     }
 }

@@ -19,8 +19,6 @@ import java.util.Set;
  */
 final class PayloadConditions {
 
-    private static final String ROOT = "payload.";
-
     private final Node root = new Node();
     private final long all;
 
@@ -55,7 +53,7 @@ final class PayloadConditions {
     private void add(Condition condition, long bit) {
         Node node = root;
         node.below |= bit;
-        for (String member : condition.path().substring(ROOT.length()).split("\\.", -1)) {
+        for (String member : FilterPath.keys(condition.path())) {
             node = node.members.computeIfAbsent(member, name -> new Node());
             node.below |= bit;
         }

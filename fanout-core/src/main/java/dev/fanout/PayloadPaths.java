@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class PayloadPaths {
 
-    private static final String ROOT = "payload.";
-
     private final Node root = new Node();
 
     /** A place in the document that a path leads to or through, and how many paths do. */
@@ -23,10 +21,6 @@ final class PayloadPaths {
         private int uses;
     }
 
-    private static String[] steps(String path) {
-        return path.substring(ROOT.length()).split("\\.", -1);
-    }
-
     boolean isEmpty() {
         return root.uses == 0;
     }
@@ -34,7 +28,7 @@ final class PayloadPaths {
     void add(String path) {
         Node node = root;
         node.uses++;
-        for (String member : steps(path)) {
+        for (String member : FilterPath.keys(path)) {
             node = node.members.computeIfAbsent(member, name -> new Node());
             node.uses++;
         }
@@ -46,7 +40,7 @@ final class PayloadPaths {
     void remove(String path) {
         Node node = root;
         node.uses--;
-        for (String member : steps(path)) {
+        for (String member : FilterPath.keys(path)) {
             Node next = node.members.get(member);
             if (next == null) {
                 throw new IllegalStateException("path " + path + " was never added");

@@ -91,7 +91,7 @@ public record StreamSpec(
         Names.check("stream", name);
         Objects.requireNonNull(partitioner, "partitioner");
         entityTypes = Set.copyOf(Objects.requireNonNull(entityTypes, "entityTypes"));
-        entityTypes.forEach(type -> Names.check("entity type", type));
+        entityTypes.forEach(type -> Names.checkPrintable("entity type", type));
         if (partitions < 1 || partitions > MAX_PARTITIONS) {
             throw new IllegalArgumentException(
                     "stream " + name + ": " + partitions + " partitions; use 1 to " + MAX_PARTITIONS);
@@ -133,7 +133,7 @@ public record StreamSpec(
     public StreamSpec entities(String... types) {
         Set<String> all = new LinkedHashSet<>(entityTypes);
         for (String type : Objects.requireNonNull(types, "types")) {
-            all.add(Names.check("entity type", type));
+            all.add(Names.checkPrintable("entity type", type));
         }
         return new StreamSpec(name, all, partitions, partitioner, lane, retention);
     }

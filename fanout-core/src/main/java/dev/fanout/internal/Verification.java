@@ -4,6 +4,7 @@ package dev.fanout.internal;
 import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.FanoutException;
 import dev.fanout.Inventory;
 import dev.fanout.Verified;
 import dev.fanout.Verified.Kind;
@@ -70,9 +71,7 @@ final class Verification {
             throw new IllegalStateException("Inventory.list(after, limit) lists " + after
                     + " again, which it was to list what comes after: the comparison would never end");
         }
-        Optional<String> next = there.isEmpty()
-                ? Optional.empty()
-                : Optional.of(there.get(there.size() - 1).toString());
+        Optional<String> next = there.isEmpty() ? Optional.empty() : Optional.of(place(there.get(there.size() - 1)));
         return new Verified(there.size(), excess(there), next, needsRebuild());
     }
 
@@ -93,11 +92,25 @@ final class Verification {
         if (parts.length < 3) {
             throw noPlace(place);
         }
-        return new EntityRef(parts[0], parts[1], parts[2]);
+        return new EntityRef(decoded(parts[0]), decoded(parts[1]), parts[2]);
+    }
+
+    /** Percent-encodes the separator in tenant and type. The id comes last and needs no encoding. */
+    private static String place(EntityRef entity) {
+        return encoded(entity.tenant()) + LISTED + encoded(entity.type()) + LISTED + entity.id();
+    }
+
+    private static String encoded(String name) {
+        return name.replace("%", "%25").replace(LISTED, "%2F");
+    }
+
+    private static String decoded(String name) {
+        return name.replace("%2F", LISTED).replace("%25", "%");
     }
 
     private static IllegalArgumentException noPlace(String place) {
-        return new IllegalArgumentException("'" + place + "' is no place of a comparison: use Verified.next()");
+        return new IllegalArgumentException(
+                "'" + FanoutException.oneLine(place) + "' is no place of a comparison: use Verified.next()");
     }
 
     /** Compares some entities. */

@@ -48,20 +48,39 @@ class AppendTest {
     @ValueSource(strings = {"", " ", "-a", "a b", "a/b", "ä", "a\0", "a'b"})
     void an_invalid_name_is_refused_with_the_rule(String name) {
         for (Runnable use : new Runnable[] {
-            () -> Append.to(name, "1"),
-            () -> new EntityRef(name, "asset", "1"),
-            () -> APPEND.event(name, null),
-            () -> APPEND.deleted(name, null),
-            () -> APPEND.header(name, "x"),
             () -> APPEND.publish(name),
             () -> APPEND.publish("a", name),
             () -> StreamSpec.named(name),
-            () -> StreamSpec.named("a").entities(new String[] {name == null ? "" : name}),
             () -> ChildSpec.named(name),
             () -> ChildSpec.named("a").of(name)
         }) {
             assertThatIllegalArgumentException().isThrownBy(use::run).withMessageContaining("use 1 to 127 letters");
         }
+    }
+
+    @ParameterizedTest
+    @NullSource
+    @ValueSource(strings = {"", "a\0", "a\nb", "a\u0085", "a\u2028", "a\u202E", "\uD83D"})
+    void an_unprintable_type_tenant_or_header_name_is_refused_in_one_line(String name) {
+        for (Runnable use : new Runnable[] {
+            () -> Append.to(name, "1"),
+            () -> new EntityRef(name, "asset", "1"),
+            () -> APPEND.event(name, null),
+            () -> APPEND.deleted(name, null),
+            () -> APPEND.header(name, "x"),
+            () -> StreamSpec.named("a").entities(new String[] {name == null ? "" : name})
+        }) {
+            assertThatIllegalArgumentException()
+                    .isThrownBy(use::run)
+                    .withMessageMatching("[ -~]*use 1 to 127 printable[ -~]*");
+        }
+    }
+
+    @Test
+    void entities_that_differ_only_in_the_position_of_a_slash_print_differently() {
+        assertThat(new EntityRef("a/b", "c", "d")).hasToString("a\\/b/c/d");
+        assertThat(new EntityRef("a", "b/c", "d")).hasToString("a/b\\/c/d");
+        assertThat(new EntityRef("a", "b", "c/d")).hasToString("a/b/c/d");
     }
 
     @Test
@@ -76,7 +95,9 @@ class AppendTest {
     void text_that_can_not_be_stored_is_refused(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> Append.to("asset", text));
         assertThatIllegalArgumentException().isThrownBy(() -> APPEND.key(text));
-        assertThatIllegalArgumentException().isThrownBy(() -> APPEND.header("trace", text));
+        if (!"".equals(text)) {
+            assertThatIllegalArgumentException().isThrownBy(() -> APPEND.header("trace", text));
+        }
     }
 
     @Test

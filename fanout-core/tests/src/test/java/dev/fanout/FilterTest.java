@@ -201,8 +201,7 @@ class FilterTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {"", "*", ".*", "asset.**", "*.renamed", "as*", "asset*", "asset renamed", "-x", "asset..*x"})
+    @ValueSource(strings = {"", "*", ".*", "asset.**", "*.renamed", "as*", "asset*", "asset..*x"})
     void a_malformed_type_is_refused_and_shown(String pattern) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Filter.type(pattern))

@@ -339,10 +339,10 @@ class QueueTest extends ThreadedScene {
         assertThatThrownBy(() -> fanout.queue("search").remove("a")).isInstanceOf(UnknownChildException.class);
         assertThatThrownBy(() -> fanout.queue(QUEUE).instances("a\0", 1))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("invalid tenant 'a?'");
+                .hasMessageContaining("invalid tenant 'a\\u0000'");
         assertThatThrownBy(() -> fanout.queue(QUEUE).remove("a\0"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("invalid instance id 'a?'");
+                .hasMessageContaining("invalid instance id 'a\\u0000'");
         assertThatThrownBy(() -> fanout.queue(QUEUE).register(Arrays.asList(InstanceSpec.of("a"), null)))
                 .isInstanceOf(NullPointerException.class)
                 .hasMessage("instances[1]");

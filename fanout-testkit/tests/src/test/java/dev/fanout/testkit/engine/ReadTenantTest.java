@@ -79,7 +79,7 @@ class ReadTenantTest {
                 .hasMessageContainingAll("acme", "-1");
         assertThatThrownBy(() -> engine.readTenant("orders", "ac\0me", 0))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("invalid tenant 'ac?me'");
+                .hasMessageContaining("invalid tenant 'ac\\u0000me'");
         engine.close();
         assertThatThrownBy(() -> engine.readTenant("orders", "acme", 0)).isInstanceOf(ClosedException.class);
     }

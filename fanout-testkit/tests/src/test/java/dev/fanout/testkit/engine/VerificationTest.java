@@ -120,6 +120,17 @@ class VerificationTest {
     }
 
     @Test
+    void a_comparison_continues_after_a_tenant_and_a_type_with_slashes() throws Exception {
+        for (int i = 0; i < 1_500; i++) {
+            shelf.versions.put(new EntityRef("eu/%2F", "web/user", "a/" + i), 1L);
+        }
+
+        assertThat(compareAll())
+                .extracting(Mismatch::entity)
+                .containsExactlyInAnyOrderElementsOf(shelf.versions.keySet());
+    }
+
+    @Test
     void a_comparison_goes_on_where_another_ended() throws Exception {
         for (int i = 0; i < 2_300; i++) {
             append("a" + i);
