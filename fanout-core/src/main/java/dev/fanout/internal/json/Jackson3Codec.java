@@ -14,7 +14,7 @@ import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Reads and writes with Jackson 3. Safe for use by many threads. */
-public final class Jackson3Codec implements Codec {
+public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     private final ObjectMapper mapper;
 
@@ -52,8 +52,24 @@ public final class Jackson3Codec implements Codec {
         try {
             json = mapper.writeValueAsString(value);
         } catch (JacksonException failure) {
-            throw new CodecException("it can't be written as JSON: " + failure.getMessage(), failure);
+            throw JacksonFailures.wrap("it can't be written as JSON", failure);
         }
+        check(json);
+        return json;
+    }
+
+    @Override
+    public @Nullable String encode(@Nullable Object value, long maxLength) {
+        Buffer buffer = new Buffer(maxLength);
+        try {
+            mapper.writeValue(buffer, value);
+        } catch (JacksonException failure) {
+            if (buffer.overflowed()) {
+                return null;
+            }
+            throw JacksonFailures.wrap("it can't be written as JSON", failure);
+        }
+        String json = buffer.toString();
         check(json);
         return json;
     }
@@ -63,7 +79,7 @@ public final class Jackson3Codec implements Codec {
         try {
             return mapper.readValue(json, type);
         } catch (JacksonException failure) {
-            throw new CodecException("JSON does not fit " + type.getName() + ": " + failure.getMessage(), failure);
+            throw JacksonFailures.wrap("JSON does not fit " + type.getName(), failure);
         }
     }
 
@@ -88,7 +104,7 @@ public final class Jackson3Codec implements Codec {
                 throw new CodecException("there is more than one JSON document", null);
             }
         } catch (JacksonException failure) {
-            throw new CodecException("it is not JSON: " + failure.getMessage(), failure);
+            throw JacksonFailures.wrap("it is not JSON", failure);
         }
     }
 
