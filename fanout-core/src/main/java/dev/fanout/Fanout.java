@@ -93,6 +93,7 @@ public final class Fanout<T> implements AutoCloseable {
 
     /**
      * Appends to many entities, in one round trip. Entities are locked in a fixed order, so two batches can't deadlock.
+     * A batch over {@link Settings#batchBytes()} is refused, and nothing of it is written.
      *
      * @param tx the application's live transaction
      * @param batch what to append; one entity may occur many times
@@ -105,7 +106,7 @@ public final class Fanout<T> implements AutoCloseable {
                 Given.complete("batch", batch),
                 engine.routes(tx, batch),
                 engine.parts().codec(),
-                engine.parts().settings().payloadBytes(),
+                engine.parts().settings(),
                 engine.store().platform());
         List<Appended> appended = plan.appended(engine.store().appends().append(tx, plan.inLockOrder()));
         engine.appended(false);

@@ -25,6 +25,7 @@ public final class Settings implements Cloneable {
     private Duration retryBackoff = Duration.ofSeconds(1);
     private Duration retryBackoffCap = Duration.ofMinutes(1);
     private int payloadBytes = 1 << 20;
+    private long batchBytes = Runtime.getRuntime().maxMemory() / 5;
     private Duration handlerTimeout = Duration.ofMinutes(1);
     private int attempts = 5;
     private Duration undecidedFor = Duration.ofMinutes(15);
@@ -279,6 +280,26 @@ public final class Settings implements Cloneable {
      */
     public Settings payloadBytes(int value) {
         return with(copy -> copy.payloadBytes = Bounds.positive("payloadBytes", value));
+    }
+
+    /**
+     * {@return the most bytes that one call of {@code append} may hold. Payloads, headers and states count with their
+     * size as JSON, and each event with 512 bytes more, so the limit also bounds the number of events. A call with a
+     * single event is limited by {@link #payloadBytes()} alone. Default: a fifth of the JVM's maximum heap, which under
+     * {@code -Xmx256m} is about 33,000 events of 1 kB}
+     */
+    public long batchBytes() {
+        return batchBytes;
+    }
+
+    /**
+     * Sets {@link #batchBytes()}. Lower it where many threads append large batches at the same time.
+     *
+     * @param value the new value
+     * @return the settings with it
+     */
+    public Settings batchBytes(long value) {
+        return with(copy -> copy.batchBytes = Bounds.positive("batchBytes", value));
     }
 
     /**

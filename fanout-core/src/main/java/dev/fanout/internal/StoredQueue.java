@@ -13,6 +13,7 @@ import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.consumer.Desk;
+import dev.fanout.internal.json.Storable;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues;
@@ -75,7 +76,7 @@ public final class StoredQueue implements Queue {
                 spec,
                 spec.config() == null
                         ? null
-                        : spec.config().encode(engine.parts().codec()));
+                        : Storable.asPrinted(spec.config().encode(engine.parts().codec()), Integer.MAX_VALUE));
     }
 
     @Override

@@ -5,8 +5,7 @@ import dev.fanout.Append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.Appended;
 import dev.fanout.Codec;
-import dev.fanout.CodecException;
-import dev.fanout.internal.json.Storable;
+import dev.fanout.Settings;
 import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Result;
@@ -46,16 +45,16 @@ public final class AppendPlan {
      * @param batch what the caller asks for
      * @param routes where events go
      * @param codec what encodes and checks documents
-     * @param payloadBytes the largest document, and the largest payload with its headers
+     * @param settings the size limits
      * @param platform where event ids come from
      * @return the plan
      * @throws AppendRefusedException if anything in the batch can't be appended
      */
-    public static AppendPlan of(List<Append> batch, Routes routes, Codec codec, int payloadBytes, Platform platform) {
+    public static AppendPlan of(List<Append> batch, Routes routes, Codec codec, Settings settings, Platform platform) {
         if (batch.isEmpty()) {
             throw new AppendRefusedException("an empty batch was appended; hand in at least one append");
         }
-        Documents documents = new Documents(codec, payloadBytes);
+        BatchEncoder documents = new BatchEncoder(batch, codec, settings);
         List<EntityAppend> resolved = new ArrayList<>(batch.size());
         List<Set<String>> streams = new ArrayList<>(batch.size());
         for (Append append : batch) {
@@ -120,7 +119,8 @@ public final class AppendPlan {
         }
     }
 
-    private static EntityAppend resolve(Append append, Routes.Target target, Documents documents, Platform platform) {
+    private static EntityAppend resolve(
+            Append append, Routes.Target target, BatchEncoder documents, Platform platform) {
         List<Route> where = target.routes(append.entity());
         long headers = NewEvent.size(append.headers());
         List<NewEvent> events = new ArrayList<>(append.events().size());
@@ -140,29 +140,5 @@ public final class AppendPlan {
         long high = (platform.random() & 0xffffffffffff0fffL) | 0x4000L;
         long low = (platform.random() & 0x3fffffffffffffffL) | 0x8000000000000000L;
         return new UUID(high, low);
-    }
-
-    /** Encodes documents, and refuses those that can't be stored. Bytes are those that a reader will get. */
-    private record Documents(Codec codec, int limit) {
-
-        String encode(Append.Content content, String what, long headers) {
-            try {
-                String json = Storable.asPrinted(content.encode(codec), limit);
-                refuseOverLimit(json, what, headers);
-                return json;
-            } catch (CodecException refusal) {
-                throw new AppendRefusedException(what + " can't be stored as JSON: " + refusal.getMessage(), refusal);
-            }
-        }
-
-        private void refuseOverLimit(String json, String what, long headers) {
-            long bytes = Utf8.length(json) + headers;
-            if (bytes > limit) {
-                throw new AppendRefusedException(what + " has " + bytes + " bytes"
-                        + (json.length() > limit ? " or more" : "")
-                        + (headers > 0 ? ", " + headers + " of them headers" : "") + ", over the limit of " + limit
-                        + " (Settings.payloadBytes): keep large content elsewhere and its address in the event");
-            }
-        }
     }
 }

@@ -12,6 +12,9 @@ public final class Storable {
 
     private static final int DIGITS_BEHIND_POINT = 16_383;
 
+    /** Jackson's default limit, which one more digit would exceed. The largest double has 309 digits. */
+    private static final int READABLE_DIGITS = 1_000;
+
     private Storable() {}
 
     /**
@@ -35,21 +38,24 @@ public final class Storable {
      * exponent is a few bytes on the way in, and up to 131,072 digits on every way out. What PostgreSQL leaves out
      * (repeated members, escapes that need not be) may still be there; it is never shorter than what will be read.
      *
+     * <p>A number with an exponent keeps a decimal point. PostgreSQL would store {@code 1.25E7} as {@code 12500000},
+     * which a reader takes for an integer, but it preserves {@code 12500000.0}.
+     *
      * @param json one JSON document that a codec has checked
      * @param limit at how many characters to give up
      * @return the document; only its beginning, but longer than the limit, where it would exceed that
      * @throws CodecException if it holds a number beyond PostgreSQL's {@code numeric}
      */
     public static String asPrinted(String json, int limit) {
-        StringBuilder out = new StringBuilder(json.length() + json.length() / 8 + 8);
+        StringBuilder out = new StringBuilder((int) Math.min(json.length() + json.length() / 8L, limit));
         int at = 0;
         while (at < json.length() && out.length() <= limit) {
-            at = token(json, at, out);
+            at = token(json, at, out, limit);
         }
         return out.toString();
     }
 
-    private static int token(String json, int at, StringBuilder out) {
+    private static int token(String json, int at, StringBuilder out, int limit) {
         char c = json.charAt(at);
         switch (c) {
             case ' ', '\t', '\n', '\r' -> {
@@ -58,12 +64,16 @@ public final class Storable {
             case ',', ':' -> out.append(c).append(' ');
             case '"' -> {
                 int end = endOfString(json, at);
-                out.append(json, at, end);
+                out.append(json, at, end - at > limit ? at + limit + 1 : end);
                 return end;
             }
             case '-', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> {
                 int end = endOfNumber(json, at);
-                number(json, at, end, out);
+                if (end - at > limit) {
+                    out.append(json, at, at + limit + 1);
+                } else {
+                    number(json, at, end, out);
+                }
                 return end;
             }
             default -> out.append(c);
@@ -155,8 +165,9 @@ public final class Storable {
      * @param negative whether there is a minus
      * @param digits the digits before the exponent, without the point
      * @param before how many of them, or of zeros to be added, are before the point when there is no exponent any more
+     * @param hasExponent whether it was written with an exponent
      */
-    private record Decimal(boolean negative, String digits, long before) {
+    private record Decimal(boolean negative, String digits, long before, boolean hasExponent) {
 
         static Decimal of(String text) {
             boolean negative = text.startsWith("-");
@@ -165,9 +176,12 @@ public final class Storable {
             long shift = e < 0 ? 0 : exponent(text.substring(e + 1));
             int point = mantissa.indexOf('.');
             return point < 0
-                    ? new Decimal(negative, mantissa, mantissa.length() + shift)
+                    ? new Decimal(negative, mantissa, mantissa.length() + shift, e >= 0)
                     : new Decimal(
-                            negative, mantissa.substring(0, point) + mantissa.substring(point + 1), point + shift);
+                            negative,
+                            mantissa.substring(0, point) + mantissa.substring(point + 1),
+                            point + shift,
+                            e >= 0);
         }
 
         @Nullable
@@ -178,7 +192,11 @@ public final class Storable {
 
         /** With the one zero that is printed before the point of a fraction. */
         long printedDigits() {
-            return Math.max(before, 1) + behind();
+            return Math.max(before, 1) + behind() + (needsPoint() ? 1 : 0);
+        }
+
+        private boolean needsPoint() {
+            return hasExponent && behind() == 0 && before < READABLE_DIGITS;
         }
 
         void print(StringBuilder out) {
@@ -196,6 +214,8 @@ public final class Storable {
                 out.append('.')
                         .append("0".repeat(Math.toIntExact(Math.max(-before, 0))))
                         .append(digits, given, digits.length());
+            } else if (needsPoint()) {
+                out.append(".0");
             }
         }
 
@@ -215,7 +235,11 @@ public final class Storable {
             if (digits.length() > 10) {
                 return digits.startsWith("-") ? Integer.MIN_VALUE : Integer.MAX_VALUE;
             }
-            return Long.parseLong(digits.startsWith("+") ? digits.substring(1) : digits);
+            try {
+                return Long.parseLong(digits);
+            } catch (NumberFormatException malformed) {
+                throw new CodecException("it is not JSON: a number has a malformed exponent", null);
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal;
 
+import dev.fanout.AppendRefusedException;
 import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Result;
@@ -22,6 +23,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class AppendBatchCall {
 
+    /** Batches with more characters than this stream their text columns to the server. */
+    private static final int LARGE = 1 << 20;
+
+    /** PostgreSQL drops the connection at a message of 1 GiB. The rest is left for the other columns. */
+    private static final long MAX_STREAMED_BYTES = 900L << 20;
+
     private final Database database;
 
     AppendBatchCall(Database database) {
@@ -31,9 +38,12 @@ final class AppendBatchCall {
     private record Numbered<V>(int nth, V value) {}
 
     List<Result> run(Connection tx, List<EntityAppend> batch) throws SQLException {
-        try (PreparedStatement call = tx.prepareStatement(database.statements().get("append-batch"))) {
-            bindAppends(tx, call, batch);
-            bindEvents(tx, call, flat(batch, EntityAppend::events));
+        boolean large = isLarge(batch);
+        try (PreparedStatement call =
+                tx.prepareStatement(database.statements().get(large ? "append-large-batch" : "append-batch"))) {
+            TextColumns texts = new TextColumns(tx, call, large);
+            bindAppends(tx, call, texts, batch);
+            bindEvents(tx, call, texts, flat(batch, EntityAppend::events));
             List<Numbered<Route>> routes = flat(batch, AppendCall::routes);
             bindRoutes(tx, call, routes);
             AppendCall.bindWakes(
@@ -41,6 +51,51 @@ final class AppendBatchCall {
             try (ResultSet rows = call.executeQuery()) {
                 return answers(batch, rows);
             }
+        }
+    }
+
+    /** Returns whether the driver's copies of the batch would take a significant amount of heap. */
+    static boolean isLarge(List<EntityAppend> batch) {
+        long characters = 0;
+        for (EntityAppend append : batch) {
+            characters +=
+                    append.entity().id().length() + append.state().orElse("").length();
+            for (NewEvent event : append.events()) {
+                characters += event.type().length() + event.payload().length() + NewEvent.size(event.headers());
+            }
+            if (characters > LARGE) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Binds the text columns of one call, as arrays or as streams. */
+    private static final class TextColumns {
+        private final Connection tx;
+        private final PreparedStatement call;
+        private final boolean streamed;
+        private long streamedBytes;
+
+        TextColumns(Connection tx, PreparedStatement call, boolean streamed) {
+            this.tx = tx;
+            this.call = call;
+            this.streamed = streamed;
+        }
+
+        <V> void bind(int at, List<V> rows, Function<V, @Nullable String> column) throws SQLException {
+            if (!streamed) {
+                AppendBatchCall.bind(tx, call, at, "text", rows, column);
+                return;
+            }
+            TextArrayStream<V> literal = new TextArrayStream<>(rows, column);
+            long length = literal.length();
+            streamedBytes += length;
+            if (streamedBytes > MAX_STREAMED_BYTES) {
+                throw new AppendRefusedException("the batch is over the limit of " + MAX_STREAMED_BYTES
+                        + " bytes for one PostgreSQL statement. Nothing was written: split it into smaller batches");
+            }
+            call.setBinaryStream(at, literal, (int) length);
         }
     }
 
@@ -54,24 +109,25 @@ final class AppendBatchCall {
         return all;
     }
 
-    private static void bindAppends(Connection tx, PreparedStatement call, List<EntityAppend> batch)
+    private static void bindAppends(Connection tx, PreparedStatement call, TextColumns texts, List<EntityAppend> batch)
             throws SQLException {
-        bind(tx, call, 1, "text", batch, append -> append.entity().tenant());
-        bind(tx, call, 2, "text", batch, append -> append.entity().type());
-        bind(tx, call, 3, "text", batch, append -> append.entity().id());
+        texts.bind(1, batch, append -> append.entity().tenant());
+        texts.bind(2, batch, append -> append.entity().type());
+        texts.bind(3, batch, append -> append.entity().id());
         bind(tx, call, 4, "bigint", batch, append -> boxed(append.expecting()));
         bind(tx, call, 5, "bigint", batch, append -> boxed(append.sourceVersion()));
-        bind(tx, call, 6, "text", batch, AppendCall::state);
-        bind(tx, call, 7, "text", batch, append -> append.key().orElse(null));
+        texts.bind(6, batch, AppendCall::state);
+        texts.bind(7, batch, append -> append.key().orElse(null));
     }
 
-    private static void bindEvents(Connection tx, PreparedStatement call, List<Numbered<NewEvent>> events)
+    private static void bindEvents(
+            Connection tx, PreparedStatement call, TextColumns texts, List<Numbered<NewEvent>> events)
             throws SQLException {
         bind(tx, call, 8, "integer", events, Numbered::nth);
         bind(tx, call, 9, "uuid", events, event -> event.value().id());
-        bind(tx, call, 10, "text", events, event -> event.value().type());
-        bind(tx, call, 11, "text", events, event -> event.value().payload());
-        bind(tx, call, 12, "text", events, event -> Headers.encode(event.value().headers()));
+        texts.bind(10, events, event -> event.value().type());
+        texts.bind(11, events, event -> event.value().payload());
+        texts.bind(12, events, event -> Headers.encode(event.value().headers()));
         bind(tx, call, 13, "boolean", events, event -> event.value().deleted());
     }
 

@@ -50,7 +50,8 @@ public final class PostgresAppends implements Appends<Connection> {
         Objects.requireNonNull(tx, "tx");
         try {
             refuseUnlessWritable(tx);
-            List<Result> results = batch.size() == 1 ? List.of(single.run(tx, batch.get(0))) : several.run(tx, batch);
+            boolean usual = batch.size() == 1 && (batch.get(0).events().size() == 1 || !AppendBatchCall.isLarge(batch));
+            List<Result> results = usual ? List.of(single.run(tx, batch.get(0))) : several.run(tx, batch);
             return results.stream().anyMatch(Result.Repeated.class::isInstance)
                     ? withEarlierStreams(tx, batch, results)
                     : results;

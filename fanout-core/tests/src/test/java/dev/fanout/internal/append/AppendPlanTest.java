@@ -8,6 +8,7 @@ import dev.fanout.Append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.Appended;
 import dev.fanout.EntityRef;
+import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.TestPlatform;
@@ -133,12 +134,12 @@ class AppendPlanTest {
                         .stateJson("[1e2,2]"))
                 .inLockOrder()
                 .get(0);
-        assertThat(planned.events().get(0).payload()).isEqualTo("{\"n\": 1000}");
-        assertThat(planned.state()).hasValue("[100, 2]");
+        assertThat(planned.events().get(0).payload()).isEqualTo("{\"n\": 1000.0}");
+        assertThat(planned.state()).hasValue("[100.0, 2]");
 
-        plan(Append.to("asset", "1").eventJson("asset.made", "1e99"));
+        plan(Append.to("asset", "1").eventJson("asset.made", "1e97"));
         assertRefused(
-                Append.to("asset", "1").eventJson("asset.made", "1e100"),
+                Append.to("asset", "1").eventJson("asset.made", "1e98"),
                 "payload of asset.made",
                 "has 101 bytes or more",
                 "limit of 100");
@@ -265,7 +266,12 @@ class AppendPlanTest {
     }
 
     private AppendPlan plan(Append... batch) {
-        return AppendPlan.of(List.of(batch), routes, new Jackson3Codec(), LIMIT, new TestPlatform());
+        return AppendPlan.of(
+                List.of(batch),
+                routes,
+                new Jackson3Codec(),
+                Settings.defaults().payloadBytes(LIMIT),
+                new TestPlatform());
     }
 
     private static Result written(long version) {

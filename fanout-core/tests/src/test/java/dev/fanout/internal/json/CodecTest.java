@@ -190,7 +190,7 @@ class CodecTest {
             assertThatThrownBy(() -> narrow.encode(new java.math.BigDecimal("1e5")))
                     .isInstanceOf(CodecException.class)
                     .hasMessageContaining("maxNumberLength");
-            for (String json : List.of("[[[]]]", "12345", "1e4", "\"1234567\"", "{\"name\":1}")) {
+            for (String json : List.of("[[[]]]", "12345", "1e3", "\"1234567\"", "{\"name\":1}")) {
                 narrow.check(json);
                 narrow.decode(Storable.asPrinted(json, 100), Object.class);
             }

@@ -30,14 +30,14 @@ class StorableTest {
     @Test
     void a_number_with_an_exponent_is_written_out() {
         Map<String, String> cases = Map.of(
-                "1e5", "100000",
-                "-1.5E+1", "-15",
+                "1e5", "100000.0",
+                "-1.5E+1", "-15.0",
                 "1.50e1", "15.0",
                 "12.34e-1", "1.234",
-                "0.001e5", "100",
+                "0.001e5", "100.0",
                 "100e-2", "1.00",
                 "1.0e-5", "0.000010",
-                "0e3", "0",
+                "0e3", "0.0",
                 "0.0e-2", "0.000",
                 "0.001e2", "0.1");
         cases.forEach(
@@ -55,7 +55,9 @@ class StorableTest {
             BigDecimal value = new BigDecimal(number);
             assertThat(printed.startsWith("-") ? printed.substring(1) : printed)
                     .as(number)
-                    .isEqualTo(value.abs().toPlainString());
+                    .isEqualTo(value.abs()
+                            .setScale(Math.max(value.scale(), number.matches(".*[eE].*") ? 1 : 0))
+                            .toPlainString());
         }
     }
 
