@@ -23,7 +23,8 @@ import java.util.UUID;
  * @param incarnation which life of the database delivers it, from 0: a new one begins when committed transactions may have
  *     been lost (a backup was restored, a standby promoted); it is in the high bits of {@link #gateVersion()}
  * @param tenantSequence the event's number among those of its tenant in the stream that delivers it, from 1 and without gaps; 0
- *     where the stream is not partitioned by tenant, for what is claimed from a queue, and in a rebuild
+ *     where the stream is not partitioned by tenant, in a rebuild, and for a queue item that has waited longer than
+ *     the stream's retention
  * @param replayed whether it comes again because of a rebuild: what can't be taken back (a mail, a payment) was done when it was new,
  *     and is not to be done again
  */

@@ -278,14 +278,14 @@ public final class Fanout<T> implements AutoCloseable {
 
     /**
      * Tells that the database was restored to a point in its past. To be called once, on any node, after a restore that the
-     * database itself does not show (a snapshot of its disk); a promoted standby, a backup that was rolled forward and a dump
-     * in another cluster are noticed. Marks every child whose store is outside the database, since it may hold what was lost;
+     * database itself does not show (a snapshot of its disk, or a reload of the rows into the existing tables); a promoted
+     * standby, a backup that was rolled forward and a dump that recreates the tables are noticed. Marks every child whose store is outside the database, since it may hold what was lost;
      * from then on {@link Event#gateVersion()} is higher than before, so that new facts win in those stores.
      *
      * @throws StoreUnavailableException if the database can't be reached
      */
     public void restored() {
-        engine.requireOpen().attachments().restored("told by an operator", true);
+        engine.restored();
     }
 
     /** Closes, waiting up to {@link #CLOSE_TIMEOUT} for running deliveries. */

@@ -75,6 +75,11 @@ final class Drives<T> {
                 .drive();
     }
 
+    /** Forgets all drives, and the queue subscriptions that they have cached. */
+    void clear() {
+        drives.clear();
+    }
+
     private Drive<T> make(Resources.Child<T> child) {
         ChildSpec<T> spec = child.spec();
         Lines lines = parts.lines(spec, child.attachment(), layout.get(), store.queues(), strange);

@@ -222,7 +222,7 @@ public final class Engine<T> {
     private synchronized void run(Layout layout) {
         if (isDue()) {
             LocalNode<T> node =
-                    new LocalNode<>(store, parts, roster, abilities, layout, outages, ears.waits(), monitor);
+                    new LocalNode<>(store, parts, roster, abilities, layout, outages, ears.waits(), monitor, this::afterRestore);
             running = node;
             node.start();
             ears.handTo(node);
@@ -312,6 +312,42 @@ public final class Engine<T> {
     /** {@return the declarations} */
     public Roster<T> roster() {
         return roster;
+    }
+
+    /**
+     * Drops everything that this process has cached of stored data: the layout and routes, claimed events, queue lines, and the
+     * node's workers with their log batches, gates and queue subscriptions. Does not wait for running deliveries.
+     *
+     * <p>Other processes learn of a restore from the database: a node from its survey, a consumer from its next claim
+     * ({@link dev.fanout.spi.Claims#generation()}), and a process that only appends from its periodic read of the layout.
+     */
+    public void invalidateCaches() {
+        layouts.invalidate();
+        consumers.invalidateCaches();
+        LocalNode<T> node = running;
+        if (node != null) {
+            node.invalidateCaches();
+        }
+    }
+
+    /** Begins a new incarnation at an operator's request. A running node follows up when its survey shows the incarnation. */
+    public void restored() {
+        requireOpen().attachments().restored("told by an operator", true);
+        if (running == null) {
+            afterRestore();
+        } else {
+            invalidateCaches();
+        }
+    }
+
+    /** Registers the declarations again, as a restart would: the backup may be older than a stream or a child. */
+    private void afterRestore() {
+        invalidateCaches();
+        try {
+            layouts.opened(store.open(declaration));
+        } catch (StartRefusedException refused) {
+            LOG.error("the restored database does not fit this process's declarations: {}", refused.getMessage());
+        }
     }
 
     /** Tells this node that children came or went. */

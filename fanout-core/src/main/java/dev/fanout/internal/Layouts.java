@@ -28,7 +28,7 @@ final class Layouts<T> {
 
     private static final long FRESH = TimeUnit.SECONDS.toNanos(1);
 
-    /** How old routes may be where no node keeps them fresh and an append names its streams. */
+    /** How old routes may be where no node keeps them fresh. */
     private static final long NAMED = TimeUnit.SECONDS.toNanos(10);
 
     private final Store<T> store;
@@ -67,6 +67,12 @@ final class Layouts<T> {
         }
     }
 
+    /** Makes the next question and the next append read the layout again. */
+    void invalidate() {
+        outdated();
+        routesAt = platform.nanoTime() - NAMED - 1;
+    }
+
     /** The layout, empty before the store was opened. May ask the store. */
     Optional<Layout> now(@Nullable LocalNode<T> node) {
         return node != null
@@ -87,8 +93,8 @@ final class Layouts<T> {
     /**
      * Where events go, read through the application's transaction where the store is not open yet. A stream that is named may
      * have got a parent since, and takes no appends then: a node sees it within a second; a process that only appends asks
-     * now and then in the append's own transaction, since it has no other that it may use. What goes by entity type can't be
-     * concerned: a stream with entities gets no parent.
+     * now and then in the append's own transaction, since it has no other that it may use. The same read finds streams whose numbers
+     * a restore has changed.
      */
     Routes routes(T tx, @Nullable LocalNode<T> node, List<Append> batch) {
         Routes last = routes;
@@ -98,9 +104,9 @@ final class Layouts<T> {
         if (node != null && !last.isOf(node.layout())) {
             last = anew(node.layout());
             routes = last;
-        } else if (node == null && isOld() && namesStreams(batch)) {
+        } else if (node == null && isOld()) {
             routesAt = platform.nanoTime();
-            last = again(tx, last);
+            last = again(tx, last, namesStreams(batch));
             routes = last;
         }
         return last;
@@ -115,9 +121,13 @@ final class Layouts<T> {
     }
 
     /** Where they can't be read, the append itself says why, or goes where it would have gone. */
-    private Routes again(T tx, Routes last) {
+    private Routes again(T tx, Routes last, boolean named) {
         try {
-            return anew(through(tx));
+            Layout layout = through(tx);
+            // The transaction's snapshot may be older than a stream. Its events must not become history only.
+            boolean complete = parts.streams().stream()
+                    .allMatch(stream -> layout.stream(stream.name()).isPresent());
+            return named || complete ? anew(layout) : last;
         } catch (FanoutException unknown) {
             return last;
         }

@@ -18,9 +18,11 @@ final class Lives {
 
     private final Attachments attachments;
     private final FanoutListener listener;
+    private final Runnable onRestore;
     private int known = NONE;
 
-    Lives(Attachments attachments, FanoutListener listener) {
+    Lives(Attachments attachments, FanoutListener listener, Runnable onRestore) {
+        this.onRestore = onRestore;
         this.attachments = attachments;
         this.listener = listener;
     }
@@ -30,13 +32,15 @@ final class Lives {
         attachments.restored("a cursor beyond the end of its log", false);
     }
 
-    /** Takes in what a pass has seen, and says whether it is another life than before: what is in memory is of the one before. */
-    boolean saw(Incarnation incarnation) {
+    /** Takes in what a pass has seen. Begins the next incarnation if this one is over, and reports a new one once. */
+    void saw(Incarnation incarnation) {
         if (incarnation.over()) {
-            attachments.restored("another timeline, or another cluster", false);
+            attachments.restored("another timeline, cluster, database or schema", false);
+            known = Math.max(known, incarnation.no());
+            return;
         }
-        boolean another = known != NONE && incarnation.no() > known;
-        if (another) {
+        if (known != NONE && incarnation.no() != known) {
+            onRestore.run();
             LOG.warn(
                     "incarnation={} the database was restored, or a standby promoted: children outside of it may hold what was"
                             + " lost, and are marked to be rebuilt",
@@ -44,6 +48,5 @@ final class Lives {
             listener.restored(incarnation.no());
         }
         known = incarnation.no();
-        return another;
     }
 }

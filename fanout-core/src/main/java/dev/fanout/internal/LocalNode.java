@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.internal.await.Waits;
@@ -73,6 +74,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final Map<String, CursorWorker<T>> cursors = new ConcurrentHashMap<>();
     private final Drives<T> drives;
     private volatile Resources<T> resources;
+    private final AtomicBoolean stale = new AtomicBoolean();
     private volatile boolean cleans;
     private volatile boolean othersAlive = true;
     private volatile boolean listening;
@@ -85,7 +87,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             Layout layout,
             Outages outages,
             Waits waits,
-            Monitor monitor) {
+            Monitor monitor,
+            Runnable onRestore) {
         this.store = store;
         this.sources = Sources.of(store);
         this.rebuilds = new RebuildWorkers<>(store, parts, roster);
@@ -99,7 +102,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.listener = parts.listener();
         this.resources = new Resources<>(layout, roster.all(), 0);
         this.slabs = new Slabs(parts.settings());
-        this.lives = new Lives(store.attachments(), listener);
+        this.lives = new Lives(store.attachments(), listener, onRestore);
         this.unowned = new Unowned(parts.settings().leaseLength(), listener);
         this.membership =
                 new Membership(store.leases(), parts.settings(), platform, parts.nodeName(), abilities::names);
@@ -151,6 +154,12 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     /** Children were attached or detached, or this process can run more of them. */
     void changed() {
         heartbeat.signal();
+        reconcileSoon();
+    }
+
+    /** Makes the next pass replace all workers, and the log batches, gates and subscriptions that they have cached. */
+    void invalidateCaches() {
+        stale.set(true);
         reconcileSoon();
     }
 
@@ -312,7 +321,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     public void saw(Survey survey, List<Node> alive) {
         othersAlive = alive.size() > 1;
         stopping.saw(survey, alive);
-        if (lives.saw(survey.incarnation())) {
+        lives.saw(survey.incarnation());
+        if (stale.getAndSet(false)) {
+            reconciler.replaceWorkers();
+            drives.clear();
             // MUST be before anything begins: at a place that the log gives anew, memory has what was there in the life
             // before
             slabs = new Slabs(parts.settings());

@@ -117,10 +117,20 @@ public interface Claims {
     /**
      * Reads the events of items.
      *
-     * @param claims the items
-     * @return their events, in any order, each once
+     * @param claims the items, all of one queue
+     * @return their events, in any order, each once, with the current incarnation and their tenant sequences
      */
     List<LogRecord> events(List<Claim> claims);
+
+    /**
+     * Returns a counter that rises when a claim, or a listing of dead items, finds that events and lines read earlier may be
+     * stale, for example after a restore. The engine then drops its cached copies. Does not query the database.
+     *
+     * @return the counter; always 0 by default, for a store that is never restored
+     */
+    default long generation() {
+        return 0;
+    }
 
     /**
      * Removes items that are done, durably.

@@ -79,6 +79,11 @@ public final class Consumers {
         }
     }
 
+    /** Drops the cached events, and with them each desk's cached lines. */
+    public void invalidateCaches() {
+        facts.invalidate();
+    }
+
     /** Tells that the store is open: whoever began before that begins now. */
     public void opened() {
         open = true;

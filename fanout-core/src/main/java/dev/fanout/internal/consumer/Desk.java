@@ -50,6 +50,8 @@ public final class Desk {
     private final DepthWatch depths;
     private final Rota rota = new Rota();
     private final List<Runnable> waiting = new CopyOnWriteArrayList<>();
+    /** The generation of {@link Facts} in which the lines of the rota were read. */
+    private volatile long linesGeneration;
 
     Desk(String queue, Claims claims, Settings settings, Platform platform, Facts facts, DepthWatch depths) {
         this.queue = queue;
@@ -109,6 +111,7 @@ public final class Desk {
             return List.of();
         }
         List<Long> numbers = lines.stream().map(Line::no).toList();
+        long readIn = linesGeneration;
         List<Claim> got = List.of();
         try {
             got = look == Look.ODD
@@ -117,11 +120,34 @@ public final class Desk {
         } finally {
             rota.claimed(lines, got, got.size() == most, look);
         }
+        long generation = facts.generation();
+        if (generation != readIn) {
+            rota.clear();
+            linesGeneration = generation;
+            return itemsOfStaleLines(lines, got);
+        }
         if (look == Look.ODD) {
             // a lease that was over counts as a failure, and may have been the last
             lines.forEach(depths::touched);
         }
         return items(lines, got);
+    }
+
+    /** After a restore, a line's number may belong to another instance, tenant or queue, so the lines are checked. */
+    private List<Item> itemsOfStaleLines(List<Line> stale, List<Claim> got) {
+        Set<Long> claimed = got.stream().map(Claim::line).collect(Collectors.toSet());
+        List<Line> lines = stale.stream()
+                .filter(line -> claimed.contains(line.no()))
+                .filter(line -> claims.line(queue, line.tenant(), line.id()).equals(Optional.of(line)))
+                .toList();
+        Set<Long> ours = lines.stream().map(Line::no).collect(Collectors.toSet());
+        List<Claim> others =
+                got.stream().filter(claim -> !ours.contains(claim.line())).toList();
+        if (!others.isEmpty()) {
+            claims.hold(others, new Holding(false, Duration.ZERO, false, 0, null));
+        }
+        search.now();
+        return items(lines, got.stream().filter(claim -> ours.contains(claim.line())).toList());
     }
 
     /** Claims items of some lines, whether or not it is their turn. */
@@ -203,7 +229,7 @@ public final class Desk {
     /** What was claimed and never handed out comes again soon, and not when its lease is over. */
     private Found read(List<Claim> got, Map<Long, Line> lines) {
         try {
-            return facts.of(got);
+            return facts.of(queue, got);
         } catch (RuntimeException unread) {
             try {
                 giveBack(got, lines, new Holding(false, pauseOf(got), false, 0, null));
@@ -337,7 +363,7 @@ public final class Desk {
         }
         List<Claims.Dead> dead = claims.dead(List.of(line.get().no()), limit);
         Map<Facts.Key, Event> events =
-                facts.of(dead.stream().map(Claims.Dead::claim).toList()).events();
+                facts.of(queue, dead.stream().map(Claims.Dead::claim).toList()).events();
         List<Dead> all = new ArrayList<>();
         for (Claims.Dead one : dead) {
             Event event = events.get(Facts.Key.of(one.claim()));

@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The events of items, read once for all instances that got them: an event never changes, and one that a thousand instances want is
- * claimed a thousand times. Safe for use by many threads.
+ * The events of items, read once for all instances that got them: an event that a thousand instances want is claimed a
+ * thousand times. An event changes only with the {@link #generation()}, which empties the cache. Safe for use by many threads.
  */
 final class Facts {
 
@@ -28,8 +28,13 @@ final class Facts {
     private static final int OVERHEAD = 512;
 
     private final Claims claims;
-    private final Map<Key, LogRecord> kept = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Entry, LogRecord> kept = new LinkedHashMap<>(16, 0.75f, true);
     private long bytes;
+    private long invalidations;
+    private long keptGeneration;
+
+    /** The tenant sequence of an event depends on the stream, so queues do not share entries. */
+    private record Entry(String queue, Key key) {}
 
     /** An event by its entity and version. */
     record Key(long entityNo, long version) {
@@ -52,16 +57,35 @@ final class Facts {
      */
     record Found(Map<Key, Event> events, Set<Key> unreadable, boolean others) {}
 
-    /** Returns the events of items. */
-    Found of(List<Claim> items) {
+    /** Drops all cached events, including those that are being read. */
+    synchronized void invalidate() {
+        invalidations++;
+        generation();
+    }
+
+    /** Returns a counter that rises whenever data read earlier may be stale, and empties the cache if it has risen. */
+    synchronized long generation() {
+        long now = invalidations + claims.generation();
+        if (now != keptGeneration) {
+            keptGeneration = now;
+            kept.clear();
+            bytes = 0;
+        }
+        return now;
+    }
+
+    /** Returns the events of items that were just claimed or listed. */
+    Found of(String queue, List<Claim> items) {
+        long generation;
         Set<Key> unreadable = new HashSet<>();
         boolean others = false;
         Map<Key, Event> events = new HashMap<>();
         Map<Key, Claim> missing = new LinkedHashMap<>();
         synchronized (this) {
+            generation = generation();
             for (Claim item : items) {
                 Key key = Key.of(item);
-                LogRecord known = kept.get(key);
+                LogRecord known = kept.get(new Entry(queue, key));
                 if (known == null) {
                     missing.put(key, item);
                 } else {
@@ -71,7 +95,7 @@ final class Facts {
         }
         if (!missing.isEmpty()) {
             List<LogRecord> read = read(List.copyOf(missing.values()), unreadable);
-            read.forEach(record -> events.put(keep(record), record.event()));
+            read.forEach(record -> events.put(keep(queue, record, generation), record.event()));
             others = !read.isEmpty();
         }
         return new Found(events, unreadable, others);
@@ -93,9 +117,9 @@ final class Facts {
         }
     }
 
-    private synchronized Key keep(LogRecord record) {
+    private synchronized Key keep(String queue, LogRecord record, long readIn) {
         Key key = new Key(record.entityNo(), record.event().version());
-        if (weight(record) <= BYTES / 4 && kept.put(key, record) == null) {
+        if (readIn == generation() && weight(record) <= BYTES / 4 && kept.put(new Entry(queue, key), record) == null) {
             bytes += weight(record);
         }
         Iterator<LogRecord> eldest = kept.values().iterator();

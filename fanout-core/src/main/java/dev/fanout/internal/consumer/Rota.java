@@ -112,6 +112,15 @@ final class Rota {
         }
     }
 
+    /** Forgets all lines. The next search finds those that have items. */
+    synchronized void clear() {
+        plain.clear();
+        odd.clear();
+        listed.clear();
+        inHand.clear();
+        lately.clear();
+    }
+
     /** Notes lines in which something is. Where this process has items in hand, others may be free. */
     synchronized void found(List<Line> lines) {
         lines.forEach(line -> add(line, inHand.containsKey(line.no()) ? odd : plain, false));

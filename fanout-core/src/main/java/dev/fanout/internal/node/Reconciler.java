@@ -227,6 +227,11 @@ public final class Reconciler implements Worker, Ownership {
         return CompletableFuture.allOf(some.map(one -> one.activity.stop()).toArray(CompletableFuture[]::new));
     }
 
+    /** Ends every running worker without counting its lease as lost. Later passes begin new ones. */
+    public void replaceWorkers() {
+        running.values().forEach(one -> one.over = true);
+    }
+
     /** Gives back every lease whose worker has ended, so that others need not wait. The last thing a node does. */
     public void releaseAll() {
         for (Running one : List.copyOf(running.values())) {
@@ -254,10 +259,12 @@ public final class Reconciler implements Worker, Ownership {
         for (Running one : List.copyOf(running.values())) {
             reconcile(one, held.get(one.lease.resource()), jobs, desired);
         }
+        // A worker that began now would deliver under the gate versions of the incarnation that is over.
+        boolean current = !survey.incarnation().over();
         for (String resource : desired) {
             Job job = jobs.get(resource);
             // a node that others may take for dead would lose it in the next pass, and take it again, and again
-            if (job != null && !running.containsKey(resource) && membership.isSafe(node)) {
+            if (job != null && current && !running.containsKey(resource) && membership.isSafe(node)) {
                 takeIfFree(resource, job, held.get(resource), node, asked);
             }
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import dev.fanout.Codec;
 import dev.fanout.Settings;
 import dev.fanout.spi.Declaration;
@@ -32,6 +33,7 @@ public final class Database {
     private volatile List<AppendWake> appendWakes = List.of();
 
     private final Looks looks = new Looks();
+    private final AtomicInteger highestIncarnation = new AtomicInteger();
     private volatile @Nullable Backend listening;
 
     /** The server's side of a connection: with its start, since a pid is used again. */
@@ -185,6 +187,11 @@ public final class Database {
     /** Keeps which backend serves the listener; null while there is none. */
     void listensOn(@Nullable Backend backend) {
         listening = backend;
+    }
+
+    /** The highest incarnation that this process has seen. A restore can roll the stored one back below it. */
+    AtomicInteger highestIncarnation() {
+        return highestIncarnation;
     }
 
     /** When relays looked: what the heartbeat tells others. */

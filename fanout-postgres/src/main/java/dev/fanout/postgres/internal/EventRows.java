@@ -41,6 +41,11 @@ final class EventRows {
      * @param tenantSequence the number among the tenant's events, which comes last; 0 for none
      */
     LogRecord record(ResultSet row, int at, String payload, long tenantSequence) throws SQLException {
+        return record(row, at, payload, tenantSequence, 0);
+    }
+
+    /** Reads one record whose event carries an incarnation. */
+    LogRecord record(ResultSet row, int at, String payload, long tenantSequence, int incarnation) throws SQLException {
         long entityNo = row.getLong(at + 2);
         Event event = new Event(
                 row.getObject(at + 5, UUID.class),
@@ -51,7 +56,7 @@ final class EventRows {
                 Headers.decode(row.getString(at + 8)),
                 instant(row.getLong(at + 9)),
                 row.getBoolean(at + 7),
-                0,
+                incarnation,
                 tenantSequence,
                 false);
         return new LogRecord(row.getLong(at), instant(row.getLong(at + 1)), entityNo, row.getInt(at + 4), event);

@@ -41,6 +41,7 @@ public final class PostgresAttachments implements Attachments {
     private final Statements statements;
     private final Registry registry;
     private final Attaching attaching;
+    private final Restores restores;
 
     /**
      * Makes the attachments.
@@ -53,6 +54,7 @@ public final class PostgresAttachments implements Attachments {
         this.statements = database.statements();
         this.registry = new Registry(statements);
         this.attaching = new Attaching(statements);
+        this.restores = new Restores(database);
     }
 
     @Override
@@ -118,8 +120,11 @@ public final class PostgresAttachments implements Attachments {
     @Override
     public boolean restored(String cause, boolean certain) {
         return changing("beginning another incarnation", connection -> {
+            // Before any row lock: a repair waits for the writers, and a writer may be waiting for such a row.
+            restores.checkSequences(connection);
             boolean begun = begun(connection, cause, certain);
             if (begun) {
+                restores.checkAllSequences(connection);
                 update(connection, "doubt-children");
                 update(connection, "raise-all-tokens");
                 update(connection, "pull-cursors-back");
@@ -129,10 +134,10 @@ public final class PostgresAttachments implements Attachments {
     }
 
     private boolean begun(Connection connection, String cause, boolean certain) throws SQLException {
-        String sql = statements.chain("plan-by-index", "begin-incarnation");
+        String sql = statements.chain("plan-by-index", "lock-incarnations", "begin-incarnation");
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            Parameters.of(statement).add(cause).add(certain);
-            return Answers.of(statement).skip(1).any();
+            Parameters.of(statement).add(cause).add(certain).add(database.highestIncarnation().get());
+            return Answers.of(statement).skip(2).any();
         }
     }
 

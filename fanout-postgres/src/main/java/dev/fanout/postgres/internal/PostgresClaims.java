@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal;
 
+import java.util.HashMap;
 import dev.fanout.Queue.Depth;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.LogRecord;
@@ -37,6 +38,9 @@ public final class PostgresClaims implements Claims {
     private final Statements statements;
     private final OwnedSteps steps;
     private final DedicatedConnection renewals;
+    private final Object stampLock = new Object();
+    private String stamp = "";
+    private long generation;
 
     /**
      * Makes the access to claims.
@@ -80,7 +84,7 @@ public final class PostgresClaims implements Claims {
     @Override
     public List<Claim> claimPlain(List<Long> lines, int most, Duration lease) {
         return steps.run("claiming items", (connection, opening, answers) -> {
-            String sql = statements.chain(opening, "claim-lines");
+            String sql = statements.chain(opening, "claim-lines", "read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(database.idleTimeout())
@@ -88,7 +92,7 @@ public final class PostgresClaims implements Claims {
                         .add(numbers(lines, Long::longValue))
                         .add(most)
                         .add(EventRows.micros(lease));
-                return all(Answers.of(statement).skip(answers).rows(), PostgresClaims::claim);
+                return stamped(Answers.of(statement).skip(answers), PostgresClaims::claim);
             }
         });
     }
@@ -96,7 +100,7 @@ public final class PostgresClaims implements Claims {
     @Override
     public List<Claim> claim(List<Long> lines, int most, Duration lease, int attempts) {
         return steps.run("claiming items", (connection, opening, answers) -> {
-            String sql = statements.chain(opening, "commit-durably", "claim-odd-lines");
+            String sql = statements.chain(opening, "commit-durably", "claim-odd-lines", "read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(database.idleTimeout())
@@ -104,9 +108,29 @@ public final class PostgresClaims implements Claims {
                         .add(most)
                         .add(EventRows.micros(lease))
                         .add(attempts);
-                return all(Answers.of(statement).skip(answers + 1).rows(), PostgresClaims::claim);
+                return stamped(Answers.of(statement).skip(answers + 1), PostgresClaims::claim);
             }
         });
+    }
+
+    /** Reads the current result, then the data stamp that follows it. */
+    private <R> List<R> stamped(Answers answers, Reader<R> reader) throws SQLException {
+        List<R> rows = all(answers.rows(), reader);
+        String now = answers.skip(1).all(row -> row.getString(1)).get(0);
+        synchronized (stampLock) {
+            if (!stamp.isEmpty() && !stamp.equals(now)) {
+                generation++;
+            }
+            stamp = now;
+        }
+        return rows;
+    }
+
+    @Override
+    public long generation() {
+        synchronized (stampLock) {
+            return generation;
+        }
     }
 
     private static Claim claim(ResultSet row) throws SQLException {
@@ -116,14 +140,38 @@ public final class PostgresClaims implements Claims {
     @Override
     public List<LogRecord> events(List<Claim> claims) {
         return sessions.autocommit("reading claimed events", connection -> {
-            String sql = statements.chain("plan-by-index", "read-events");
+            String sql = statements.chain("plan-by-index", "read-item-numbers", "read-events");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                Parameters.of(statement).add(numbers(claims, Claim::entityNo)).add(numbers(claims, Claim::version));
-                EventRows events = new EventRows(database.codec());
-                return all(Answers.of(statement).skip(1).rows(), row -> events.record(row, 1, row.getString(14), 0));
+                long[] entities = numbers(claims, Claim::entityNo);
+                long[] versions = numbers(claims, Claim::version);
+                Parameters.of(statement)
+                        .add(numbers(claims, Claim::line))
+                        .add(entities)
+                        .add(versions)
+                        .add(entities)
+                        .add(versions);
+                return events(claims, Answers.of(statement).skip(1));
             } catch (SQLException e) {
                 throw SqlFailures.ofReading("reading claimed events", e);
             }
+        });
+    }
+
+    private record EventKey(long entityNo, long version) {}
+
+    private List<LogRecord> events(List<Claim> claims, Answers answers) throws SQLException {
+        ResultSet numbers = answers.rows();
+        numbers.next();
+        int incarnation = numbers.getInt(1);
+        Long[] sequences = (Long[]) numbers.getArray(2).getArray();
+        Map<EventKey, Long> byEvent = new HashMap<>();
+        for (int i = 0; i < sequences.length; i++) {
+            byEvent.merge(new EventKey(claims.get(i).entityNo(), claims.get(i).version()), sequences[i], Math::max);
+        }
+        EventRows events = new EventRows(database.codec());
+        return answers.skip(1).all(row -> {
+            long sequence = byEvent.getOrDefault(new EventKey(row.getLong(3), row.getLong(4)), 0L);
+            return events.record(row, 1, row.getString(14), sequence, incarnation);
         });
     }
 
@@ -246,10 +294,10 @@ public final class PostgresClaims implements Claims {
     @Override
     public List<Dead> dead(Collection<Long> lines, int limit) {
         return sessions.autocommit("listing dead items", connection -> {
-            String sql = statements.chain("plan-by-index", "list-dead");
+            String sql = statements.chain("plan-by-index", "list-dead", "read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(limit).add(numbers(List.copyOf(lines), Long::longValue));
-                return all(Answers.of(statement).skip(1).rows(), PostgresClaims::dead);
+                return stamped(Answers.of(statement).skip(1), PostgresClaims::dead);
             }
         });
     }

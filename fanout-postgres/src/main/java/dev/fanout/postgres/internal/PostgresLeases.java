@@ -89,8 +89,8 @@ public final class PostgresLeases implements Leases, AutoCloseable {
         });
     }
 
-    private static Survey survey(ResultSet rows) throws SQLException {
-        SurveyRows survey = new SurveyRows();
+    private Survey survey(ResultSet rows) throws SQLException {
+        SurveyRows survey = new SurveyRows(database.highestIncarnation());
         while (rows.next()) {
             survey.add(rows);
         }

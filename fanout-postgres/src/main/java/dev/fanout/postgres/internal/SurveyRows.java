@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import dev.fanout.Rebuild;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.spi.Layout;
@@ -36,6 +37,11 @@ final class SurveyRows {
     private final List<Layout.Rebuilding> rebuilds = new ArrayList<>();
     private final Set<Asked> asked = new HashSet<>();
     private Incarnation incarnation = new Incarnation(0, false);
+    private final AtomicInteger highestIncarnation;
+
+    SurveyRows(AtomicInteger highestIncarnation) {
+        this.highestIncarnation = highestIncarnation;
+    }
 
     void add(ResultSet row) throws SQLException {
         switch (row.getString("kind")) {
@@ -46,9 +52,15 @@ final class SurveyRows {
             case "asked" -> asked.add(new Asked(row.getInt("no"), row.getInt("partition")));
             case "generation" -> generations.put(row.getInt("no"), row.getInt("partition"));
             case "rebuild" -> rebuilds.add(rebuild(row));
-            case "incarnation" -> incarnation = new Incarnation(row.getInt("no"), row.getBoolean("flag"));
+            case "incarnation" -> incarnation = incarnation(row);
             default -> heads.put(new StreamPartition(row.getInt("no"), row.getInt("partition")), row.getLong("value"));
         }
+    }
+
+    private Incarnation incarnation(ResultSet row) throws SQLException {
+        int no = row.getInt("no");
+        boolean rolledBack = no < highestIncarnation.accumulateAndGet(no, Math::max);
+        return new Incarnation(no, rolledBack || row.getBoolean("flag"));
     }
 
     private void addLease(ResultSet row) throws SQLException {

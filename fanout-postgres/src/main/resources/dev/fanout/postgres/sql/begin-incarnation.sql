@@ -1,17 +1,18 @@
 -- Begins another incarnation, if the database shows that it goes on from a point in its past, or whoever asks is certain. Where another
--- was first, it does nothing. It shows that in one of two ways: another timeline or cluster, or a cursor of an attached child beyond the end
+-- was first, it does nothing. The signs are another timeline or cluster, a reloaded schema (is_reloaded in V8), a lower number
+-- than the process has seen, or a cursor of an attached child beyond the end
 -- of its log, which is short of records that were examined (a part of the database was restored; somebody removed them by hand).
--- Parameters: 1 cause text · 2 certain boolean
+-- Parameters: 1 cause text · 2 certain boolean · 3 the highest number that the process has seen
 -- Reads: incarnation by primary key, backward; attachment, stream (small); cursor and log, one backward probe of the primary key per
 --   partition, in one statement: between two, a record could be published and examined. The janitor always keeps a partition's last record.
--- Writes: incarnation · Locks: waits for an uncommitted row of the same number
+-- Writes: incarnation · Locks: the new row. MUST follow lock-incarnations.sql: two nodes could otherwise begin one each, under different numbers.
 -- Returns the number if it began one.
 insert into ${schema}.incarnation (no, system, timeline, cause)
-select i.no + 1, t.system, t.timeline, a.cause
-  from (select ?::text as cause, ?::boolean as certain) a
+select ${schema}.next_incarnation(a.seen, a.certain), t.system, t.timeline, a.cause
+  from (select ?::text as cause, ?::boolean as certain, ?::integer as seen) a
  cross join (select n.no, n.system, n.timeline from ${schema}.incarnation n order by n.no desc limit 1) i
  cross join ${schema}.timeline() t
- where a.certain or (i.system, i.timeline) <> (t.system, t.timeline)
+ where a.certain or (i.system, i.timeline) <> (t.system, t.timeline) or i.no < a.seen or ${schema}.is_reloaded()
     or exists (
         select from ${schema}.attachment c
           join ${schema}.stream s on s.no = c.stream

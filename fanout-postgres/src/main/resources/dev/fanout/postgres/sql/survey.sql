@@ -41,7 +41,7 @@ select 'rebuild', r.no, r.last_entity, r.child, array[r.form, r.state], r.genera
  where r.ended_at is null
    and (r.state = 'DROPPING' or exists (select from ${schema}.attachment a where a.no = r.attachment and a.detached_at is null))
 union all
-select 'incarnation', i.no, null, null, null, 0, null, null, (i.system, i.timeline) <> (t.system, t.timeline)
+select 'incarnation', i.no, null, null, null, 0, null, null, (i.system, i.timeline) <> (t.system, t.timeline) or ${schema}.is_reloaded()
   from (select n.no, n.system, n.timeline from ${schema}.incarnation n order by n.no desc limit 1) i
  cross join ${schema}.timeline() t
 union all

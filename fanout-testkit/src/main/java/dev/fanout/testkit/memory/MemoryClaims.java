@@ -21,6 +21,7 @@ final class MemoryClaims implements Claims {
     private final MemoryDatabase database;
     private final Link link;
     private final Opened opened;
+    private volatile long generation;
 
     MemoryClaims(MemoryDatabase database, Link link, Opened opened) {
         this.database = database;
@@ -70,17 +71,39 @@ final class MemoryClaims implements Claims {
                     claims.addAll(database.claims.claim(line, most - claims.size(), lease, attempts, now));
                 }
             }
-            return claims;
+            return stamped(claims);
         });
     }
 
     @Override
     public List<LogRecord> events(List<Claim> claims) {
         return link.read(() -> claims.stream()
-                .flatMap(claim -> database.entities.event(claim.entityNo(), claim.version()).stream())
+                .flatMap(claim -> database.entities.event(claim.entityNo(), claim.version()).stream()
+                        .map(event -> new LogTable.Row(
+                                0, Instant.EPOCH, event, database.queues.tenantSequence(claim, database.log))))
                 .distinct()
-                .map(event -> new LogTable.Row(0, Instant.EPOCH, event, 0).record(opened.codec()))
+                .map(row -> inCurrentIncarnation(row.record(opened.codec())))
                 .toList());
+    }
+
+    private LogRecord inCurrentIncarnation(LogRecord record) {
+        return new LogRecord(
+                record.position(),
+                record.committedAt(),
+                record.entityNo(),
+                record.size(),
+                record.event().in(database.layout.incarnation()));
+    }
+
+    @Override
+    public long generation() {
+        return generation;
+    }
+
+    /** Notes the incarnation in which items were read. Called inside the call that reads them. */
+    private <R> R stamped(R items) {
+        generation = database.layout.incarnation();
+        return items;
     }
 
     @Override
@@ -105,7 +128,7 @@ final class MemoryClaims implements Claims {
 
     @Override
     public List<Dead> dead(Collection<Long> lines, int limit) {
-        return link.read(() -> lines.stream()
+        return link.read(() -> stamped(lines).stream()
                 .sorted()
                 .flatMap(line -> database.claims.dead(line).stream().limit(limit))
                 .map(one -> new Dead(claim(one), one.cause(), one.since()))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.spi.Claims.Claim;
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Start;
 import dev.fanout.Queue.State;
@@ -194,6 +195,14 @@ final class QueueTable {
                 .forEach(one -> blocks.put(one, at.partition(), now));
         changed.undecided().forEach(item -> keep(at, item, entities, log));
         changed.decided().forEach(blocks::remove);
+    }
+
+    /** The tenant sequence of an item's event; 0 if the stream has none or the record is gone. */
+    long tenantSequence(Claim item, LogTable log) {
+        return Optional.ofNullable(delivered.get(new Delivered(item.line(), item.entityNo(), item.version())))
+                .flatMap(at -> log.at(at.partition().stream(), at.partition().partition(), at.position()))
+                .map(LogTable.Row::tenantSequence)
+                .orElse(0L);
     }
 
     private void keep(StreamPartition at, Item item, EntityTable entities, LogTable log) {

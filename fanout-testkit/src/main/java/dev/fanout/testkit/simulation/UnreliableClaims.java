@@ -38,6 +38,11 @@ record UnreliableClaims(Claims claims, Connection connection, LineRules rules) i
     }
 
     @Override
+    public long generation() {
+        return claims.generation();
+    }
+
+    @Override
     public List<Claim> acknowledge(List<Claim> items) {
         return connection.write(() -> {
             List<Claim> lost = claims.acknowledge(items);
