@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.contract;
 
+import java.util.Arrays;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.InstanceSpec;
@@ -46,6 +48,27 @@ abstract class ClaimContract<T> extends LineScene<T> {
         }
         assertThat(seen).containsExactly("a1", "b1", "c1", "a2", "b2", "c2", "a3", "b3", "c3");
         assertThat(claim(line, 10)).isEmpty();
+    }
+
+    @Test
+    void a_claim_after_a_restore_raises_the_generation_and_its_events_carry_the_incarnation() {
+        long line = filled(InstanceSpec.of("actor"));
+        claims.acknowledge(claim(line, 1));
+        long before = claims.generation();
+        store.attachments().restored("told", true);
+        List<Claim> claimed = claim(line, 1);
+
+        // a store that keeps the default generation predates both promises
+        assumeTrue(tracksRestores());
+        assertThat(claims.generation()).isGreaterThan(before);
+        assertThat(claims.events(claimed))
+                .extracting(record -> record.event().incarnation())
+                .containsExactly(store.leases().survey().incarnation().no());
+    }
+
+    private boolean tracksRestores() {
+        return Arrays.stream(claims.getClass().getMethods())
+                .anyMatch(method -> method.getName().equals("generation") && !method.isDefault());
     }
 
     @Test
