@@ -221,8 +221,8 @@ public final class Engine<T> {
 
     private synchronized void run(Layout layout) {
         if (isDue()) {
-            LocalNode<T> node =
-                    new LocalNode<>(store, parts, roster, abilities, layout, outages, ears.waits(), monitor, this::afterRestore);
+            LocalNode<T> node = new LocalNode<>(
+                    store, parts, roster, abilities, layout, outages, ears.waits(), monitor, this::afterRestore);
             running = node;
             node.start();
             ears.handTo(node);

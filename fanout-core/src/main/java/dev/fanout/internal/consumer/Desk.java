@@ -147,7 +147,8 @@ public final class Desk {
             claims.hold(others, new Holding(false, Duration.ZERO, false, 0, null));
         }
         search.now();
-        return items(lines, got.stream().filter(claim -> ours.contains(claim.line())).toList());
+        return items(
+                lines, got.stream().filter(claim -> ours.contains(claim.line())).toList());
     }
 
     /** Claims items of some lines, whether or not it is their turn. */

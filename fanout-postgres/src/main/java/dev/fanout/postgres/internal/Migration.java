@@ -36,7 +36,7 @@ record Migration(String version, String script, int checksum) {
         "V6__tenants.sql",
         "V7__rollup.sql",
         // V8
-            "V8__restores.sql",
+        "V8__restores.sql",
         // V9
         "V9__stable_plans.sql",
         // V10

@@ -64,7 +64,7 @@ public final class Opening {
         Server server = Server.read(database).check();
         migrations.bringUp(server);
         checks.check(server);
-        new Restores(database).prepare();
+        new Restores(database).prepare(server);
         return register(server, declaration);
     }
 

@@ -136,7 +136,10 @@ public final class PostgresAttachments implements Attachments {
     private boolean begun(Connection connection, String cause, boolean certain) throws SQLException {
         String sql = statements.chain("plan-by-index", "lock-incarnations", "begin-incarnation");
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            Parameters.of(statement).add(cause).add(certain).add(database.highestIncarnation().get());
+            Parameters.of(statement)
+                    .add(cause)
+                    .add(certain)
+                    .add(database.highestIncarnation().get());
             return Answers.of(statement).skip(2).any();
         }
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal;
 
-import java.util.HashMap;
 import dev.fanout.Queue.Depth;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.LogRecord;
@@ -13,6 +12,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -112,7 +112,13 @@ public final class PostgresOutbox implements Outbox {
         Set<String> passedOver = new HashSet<>();
         Publication publication = steps.run("publishing", request.lease(), (connection, opening, answersOfOpening) -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.chain(
-                    opening, "demand-tails", publish, "keep-frontier", "demand-timeline", "demand-origin", "demand-lease"))) {
+                    opening,
+                    "demand-tails",
+                    publish,
+                    "keep-frontier",
+                    "demand-timeline",
+                    "demand-origin",
+                    "demand-lease"))) {
                 bind(request, looked, statement);
                 return publication(
                         Answers.of(statement).skip(answersOfOpening + 1).rows(), request, numbered, passedOver);

@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal;
 
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.postgres.SqlFailedException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -31,7 +32,15 @@ final class Restores {
     }
 
     /** Runs when the store opens, before this process draws from any sequence. */
-    void prepare() {
+    void prepare(Server server) {
+        try {
+            adoptAndCheck();
+        } catch (SqlFailedException e) {
+            throw Rights.orElse(database, server.role(), e);
+        }
+    }
+
+    private void adoptAndCheck() {
         database.sessions().<Boolean, RuntimeException>transaction("checking the sequences", connection -> {
             String sql = database.statements().chain("begin-open", "adopt-copy");
             try (PreparedStatement adopt = connection.prepareStatement(sql)) {

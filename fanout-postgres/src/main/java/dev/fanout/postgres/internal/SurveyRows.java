@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal;
 
-import java.util.concurrent.atomic.AtomicInteger;
 import dev.fanout.Rebuild;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.spi.Layout;
@@ -23,6 +22,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Collects the rows of survey.sql, whatever each of them is. */
 final class SurveyRows {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Claims.Claim;
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Start;
 import dev.fanout.Queue.State;
 import dev.fanout.spi.Blocks;
+import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Queues.Behind;

@@ -174,9 +174,10 @@ class RestoreDetectionTest {
     private void awaitNextClockStep() {
         Awaitility.await()
                 .atMost(Engines.PATIENCE)
-                .until(() -> database.number("select floor(120 * power(extract(epoch from now() - min(began_at)), 0.25))"
-                                + " - max(no) from fanout.incarnation")
-                        > 0);
+                .until(() ->
+                        database.number("select floor(120 * power(extract(epoch from now() - min(began_at)), 0.25))"
+                                        + " - max(no) from fanout.incarnation")
+                                > 0);
     }
 
     private static long incarnation(TestDatabase of) {
@@ -185,7 +186,9 @@ class RestoreDetectionTest {
 
     private Fanout<Connection> engine(DataSource source) {
         return Engines.on(source)
-                .child("index", child -> child.of(Engines.STREAM).selfGated(this::apply).fromBeginning())
+                .child(
+                        "index",
+                        child -> child.of(Engines.STREAM).selfGated(this::apply).fromBeginning())
                 .build();
     }
 
@@ -205,10 +208,12 @@ class RestoreDetectionTest {
     private void write(Fanout<Connection> fanout, String value) {
         String json = "\"" + value + "\"";
         Engines.again(fanout, tx -> fanout.append(tx, Append.to("asset", "x").eventJson("set", json)));
-        Awaitility.await().atMost(Engines.PATIENCE).untilAsserted(() -> assertThat(index.get("x"))
-                .isNotNull()
-                .extracting(event -> event.payload().json())
-                .isEqualTo(json));
+        Awaitility.await()
+                .atMost(Engines.PATIENCE)
+                .untilAsserted(() -> assertThat(index.get("x"))
+                        .isNotNull()
+                        .extracting(event -> event.payload().json())
+                        .isEqualTo(json));
     }
 
     private String dumpFile() {
@@ -222,7 +227,9 @@ class RestoreDetectionTest {
     private void client(String program, String... arguments) throws Exception {
         String url = database.jdbcUrl().replaceFirst("^jdbc:", "").replaceFirst("\\?.*", "");
         List<String> command = new ArrayList<>(List.of(
-                InstalledPostgres.bin().resolve(program).toString(), "--dbname=" + url, "--username=" + database.user()));
+                InstalledPostgres.bin().resolve(program).toString(),
+                "--dbname=" + url,
+                "--username=" + database.user()));
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().put("PGPASSWORD", database.password());

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.ownership;
 
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.AfterEach;
-import dev.fanout.testkit.PostgresServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
@@ -17,11 +14,14 @@ import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.PostgresServer;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -45,15 +45,13 @@ class RestoredCachesTest {
     }
 
     private FanoutBuilder<Connection> withQueue() {
-        return Fanout.builder(PostgresStore.of(database.pool(4)))
-                .settings(Engines.BRISK)
-                .stream(Engines.STREAM, s -> s.entities("asset").partitions(1).partitioner(Partitioner.TENANT))
+        return Fanout.builder(PostgresStore.of(database.pool(4))).settings(Engines.BRISK).stream(
+                        Engines.STREAM, s -> s.entities("asset").partitions(1).partitioner(Partitioner.TENANT))
                 .child(QUEUE, child -> child.of(Engines.STREAM).queue());
     }
 
     private static void append(Fanout<Connection> fanout, String value) {
-        Engines.again(
-                fanout, tx -> fanout.append(tx, Append.to("asset", "x").eventJson("set", "\"" + value + "\"")));
+        Engines.again(fanout, tx -> fanout.append(tx, Append.to("asset", "x").eventJson("set", "\"" + value + "\"")));
     }
 
     private static Item take(Fanout<Connection> fanout) {
