@@ -43,6 +43,8 @@ final class FlywayMigrator {
      * of the same name, so a shaded jar that does not merge service files loses one of the lists.
      */
     static boolean hasPlugins() {
+        // A `uses` clause in the module descriptor would make Flyway mandatory.
+        FlywayMigrator.class.getModule().addUses(Plugin.class);
         List<Class<? extends Plugin>> plugins = ServiceLoader.load(Plugin.class, Flyway.class.getClassLoader()).stream()
                 .<Class<? extends Plugin>>map(ServiceLoader.Provider::type)
                 .toList();

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/**
+ * The API and the engine. The {@code internal} packages are no API; they are exported because the store and the testkit use
+ * them, and build tools put the testkit on the class path, which a qualified export cannot name.
+ */
+open module dev.fanout.core {
+    requires org.slf4j;
+    requires tools.jackson.databind;
+    requires static com.fasterxml.jackson.databind;
+    requires static org.jspecify;
+
+    exports dev.fanout;
+    exports dev.fanout.internal;
+    exports dev.fanout.internal.append;
+    exports dev.fanout.internal.await;
+    exports dev.fanout.internal.consumer;
+    exports dev.fanout.internal.cursor;
+    exports dev.fanout.internal.json;
+    exports dev.fanout.internal.lag;
+    exports dev.fanout.internal.node;
+    exports dev.fanout.internal.queue;
+    exports dev.fanout.internal.rebuild;
+    exports dev.fanout.internal.relay;
+    exports dev.fanout.internal.retention;
+    exports dev.fanout.internal.step;
+    exports dev.fanout.spi;
+}

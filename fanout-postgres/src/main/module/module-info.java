@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/** The store on PostgreSQL. The {@code internal} packages are no API. */
+open module dev.fanout.postgres {
+    requires transitive dev.fanout.core;
+    requires transitive java.sql;
+    requires com.zaxxer.hikari;
+    requires org.postgresql.jdbc;
+    requires org.slf4j;
+    requires static flyway.core;
+    requires static jakarta.persistence;
+    requires static org.jspecify;
+    requires static spring.beans;
+    requires static spring.core;
+    requires static spring.jdbc;
+    requires static spring.orm;
+    requires static spring.tx;
+
+    exports dev.fanout.postgres;
+    exports dev.fanout.postgres.internal;
+    exports dev.fanout.postgres.rollup;
+    exports dev.fanout.spring;
+}
