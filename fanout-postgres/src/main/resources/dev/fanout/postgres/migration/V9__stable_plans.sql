@@ -4,8 +4,8 @@
 -- A view cannot carry settings, so the views below keep their estimated cost low instead. Their columns and rows are unchanged; the
 -- migrations that created them describe those. Two techniques are used:
 --
--- 1. A loop over lanes, children, partitions or queue instances goes through elements() or span(), which are estimated at one row.
---    The estimate then covers one pass of the loop body, which consists of index probes.
+-- 1. A loop over lanes, missing ranges, children, partitions or queue instances goes through elements() or span(), which are estimated
+--    at one row. The estimate then covers one pass of the loop body, which consists of index probes.
 -- 2. A range scan has two bounds whose values the planner cannot see, and such a LIMIT. (select 9223372036854775807) excludes no
 --    row, but the planner assumes 0.5% of the rows for the range and 10% of those for the LIMIT.
 
@@ -24,7 +24,8 @@ select n.lane, o.id, o.event_seq, o.stream, o.partition, o.written_at, o.id > co
                       where k.lane = n.lane order by k.no desc limit 1) f on true
  cross join lateral (
     select m.*
-      from rows from (unnest(f.missing_from), unnest(f.missing_to)) r (low, high)
+      from (select f.missing_from[i.nth] as low, f.missing_to[i.nth] as high
+              from (select ${schema}.span(1, pg_catalog.cardinality(f.missing_from) + 1)::integer as nth) i) r
      cross join lateral (select * from ${schema}.outbox w where w.lane = n.lane and w.id between r.low and r.high
                           order by w.id limit (select 9223372036854775807)) m
     union all

@@ -73,6 +73,22 @@ class JitServerTest {
         }
     }
 
+    /** Vacuum leaves the index at its size, and the planner then charges a probe for a large share of its pages. */
+    @Test
+    void views_stay_cheap_after_a_large_backlog_was_published() {
+        try (TestDatabase database = server.createDatabase()) {
+            Statistics.EMPTY.prepare(database);
+            database.execute("""
+                    insert into fanout.outbox (id, event_seq, lane, stream, partition)
+                    select n, n, 0, 1, 0 from generate_series(1, 300000) n;
+                    delete from fanout.outbox where id <= 299997
+                    """);
+            database.execute("vacuum analyze");
+
+            StablePlansTest.assertViewsAreCheap(database);
+        }
+    }
+
     @TestFactory
     Stream<DynamicTest> what_every_item_goes_through_uses_indexes() throws Exception {
         TestDatabase database = server.createDatabase();
