@@ -5,6 +5,7 @@ import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.ChildSpec;
 import dev.fanout.ClosedException;
+import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.Partitioner;
 import dev.fanout.internal.await.Calls;
@@ -93,7 +94,7 @@ public final class Awaiting<T> {
     public ChildSpec<T> declared(String child) {
         return engine.roster()
                 .find(child)
-                .orElseThrow(() -> new IllegalArgumentException("child '" + child
+                .orElseThrow(() -> new IllegalArgumentException("child '" + FanoutException.oneLine(child)
                         + "' is not declared; declared children: "
                         + engine.roster().all().stream().map(ChildSpec::name).toList()));
     }

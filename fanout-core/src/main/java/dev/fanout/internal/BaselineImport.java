@@ -7,6 +7,7 @@ import dev.fanout.Baseline.Row;
 import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.FanoutException;
 import dev.fanout.Progress;
 import dev.fanout.VersionConflictException;
 import dev.fanout.spi.Appends;
@@ -117,7 +118,7 @@ public final class BaselineImport<T> {
         List<Row> some = read(tx, from.after());
         String after = some.isEmpty() ? from.after() : some.get(some.size() - 1).key();
         if (!some.isEmpty() && Objects.equals(after, from.after())) {
-            throw new IllegalStateException("baseline " + name.id() + ": the rows after key '" + after
+            throw new IllegalStateException("baseline " + name.id() + ": the rows after key '" + FanoutException.oneLine(after)
                     + "' end with that key again, and so would never end: return those behind it");
         }
         Place to = new Place(

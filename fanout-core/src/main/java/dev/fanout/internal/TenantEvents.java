@@ -2,6 +2,7 @@
 package dev.fanout.internal;
 
 import dev.fanout.Event;
+import dev.fanout.FanoutException;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.spi.Layout;
@@ -45,7 +46,7 @@ public final class TenantEvents {
     private Layout.Stream numbering(String name) {
         Layout layout = engine.layout().orElseThrow();
         Layout.Stream stream = layout.stream(name)
-                .orElseThrow(() -> new IllegalArgumentException("there is no stream '" + name + "'; there are "
+                .orElseThrow(() -> new IllegalArgumentException("there is no stream '" + FanoutException.oneLine(name) + "'; there are "
                         + layout.streams().stream().map(Layout.Stream::name).toList()));
         if (stream.partitioner() != Partitioner.TENANT) {
             throw new IllegalArgumentException(

@@ -2,6 +2,7 @@
 package dev.fanout.internal.consumer;
 
 import dev.fanout.Event;
+import dev.fanout.FanoutException;
 import dev.fanout.Queue.Dead;
 import dev.fanout.Queue.Item;
 import dev.fanout.Queue.Settled;
@@ -343,7 +344,7 @@ public final class Desk {
         }
         if (!claimed.queue().equals(queue)) {
             throw new IllegalArgumentException("queue '" + queue + "' was handed an item of instance "
-                    + claimed.tenant() + "/" + claimed.instance() + " that was claimed from queue '" + claimed.queue()
+                    + claimed.tenant() + "/" + FanoutException.oneLine(claimed.instance()) + " that was claimed from queue '" + claimed.queue()
                     + "': settle it there; nothing has become of any of these items");
         }
         return claimed;

@@ -6,6 +6,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.node.Ownership;
+import dev.fanout.internal.step.Cause;
 import dev.fanout.internal.step.Next;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.FencedException;
@@ -239,7 +240,7 @@ public final class RebuildWorker implements Worker {
         try {
             store.reset();
         } catch (Exception failure) {
-            history.blame(lease, rebuild, "the store can't be emptied: " + failure);
+            history.blame(lease, rebuild, "the store can't be emptied: " + Cause.text(failure));
             throw failure;
         }
     }
@@ -250,7 +251,7 @@ public final class RebuildWorker implements Worker {
         } catch (Exception failure) {
             // the cause of a drill is what it has found
             if (rebuild.form() != Rebuild.Form.DRILL) {
-                history.blame(lease, rebuild, "copy " + rebuild.generation() + " can't be dropped: " + failure);
+                history.blame(lease, rebuild, "copy " + rebuild.generation() + " can't be dropped: " + Cause.text(failure));
             }
             throw failure;
         }

@@ -3,6 +3,7 @@ package dev.fanout.postgres.rollup;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.FanoutException;
 import dev.fanout.Outcome;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.postgres.internal.SchemaName;
@@ -69,7 +70,7 @@ public final class Rollup implements TransactionalProjection<Connection> {
      */
     public static Rollup named(String name, Function<Event, Contribution> contribution) {
         if (name.isBlank() || name.length() > LONGEST || name.indexOf(0) >= 0) {
-            throw new IllegalArgumentException("invalid rollup '" + name + "': use 1 to " + LONGEST + " characters");
+            throw new IllegalArgumentException("invalid rollup '" + FanoutException.oneLine(name) + "': use 1 to " + LONGEST + " characters");
         }
         return new Rollup(name, Objects.requireNonNull(contribution, "contribution"), new SchemaName(SCHEMA));
     }
