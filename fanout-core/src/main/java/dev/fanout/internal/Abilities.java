@@ -6,6 +6,7 @@ import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Generations;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Rebuild;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
@@ -21,8 +22,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The children that this process can run now: those that it declares, but for queues with an instance that filters by a function
@@ -34,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Abilities {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Abilities.class);
+    private static final SafeLogger LOG = SafeLogger.of(Abilities.class);
 
     private final Roster<?> roster;
     private final Set<String> functions;

@@ -118,8 +118,9 @@ public final class BaselineImport<T> {
         List<Row> some = read(tx, from.after());
         String after = some.isEmpty() ? from.after() : some.get(some.size() - 1).key();
         if (!some.isEmpty() && Objects.equals(after, from.after())) {
-            throw new IllegalStateException("baseline " + name.id() + ": the rows after key '" + FanoutException.oneLine(after)
-                    + "' end with that key again, and so would never end: return those behind it");
+            throw new IllegalStateException(
+                    "baseline " + name.id() + ": the rows after key '" + FanoutException.oneLine(after)
+                            + "' end with that key again, and so would never end: return those behind it");
         }
         Place to = new Place(
                 from.version() + 1,

@@ -8,13 +8,12 @@ import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.step.SafeLogger;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A copy of a derived store that is not the first one.
@@ -23,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 abstract sealed class Copy<P> {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Copy.class);
+    private static final SafeLogger LOG = SafeLogger.of(Copy.class);
     private static final Outcome.Retry LATER = new Outcome.Retry(Duration.ofSeconds(1));
 
     private final Generations<?> store;

@@ -5,11 +5,10 @@ import dev.fanout.internal.node.Membership;
 import dev.fanout.internal.node.Reconciler;
 import dev.fanout.internal.step.Activity;
 import dev.fanout.internal.step.Aside;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Wakes;
 import java.util.concurrent.Future;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The order in which a node ends: its children, its other workers, its leases, and last its heartbeat. */
 record Departure(
@@ -21,7 +20,7 @@ record Departure(
         Activity reconciling,
         Activity monitoring) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Departure.class);
+    private static final SafeLogger LOG = SafeLogger.of(Departure.class);
 
     /**
      * Ends by a moment, and by {@link Engine#PARTING} from the end of the steps where there is less time left for goodbyes.

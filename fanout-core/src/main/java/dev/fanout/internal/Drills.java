@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Inspectable;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
@@ -12,8 +13,6 @@ import dev.fanout.spi.Upstream;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Begins the drills that are due. Each node looks after the children that it knows; whoever comes first begins.
@@ -22,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 record Drills<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Drills.class);
+    private static final SafeLogger LOG = SafeLogger.of(Drills.class);
     private static final Duration LONGEST = Duration.ofDays(36_500);
     private static final Duration NEVER = ChronoUnit.FOREVER.getDuration();
 

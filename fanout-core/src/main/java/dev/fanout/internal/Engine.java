@@ -16,6 +16,7 @@ import dev.fanout.internal.step.Aside;
 import dev.fanout.internal.step.Backoff;
 import dev.fanout.internal.step.Next;
 import dev.fanout.internal.step.Outages;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout;
@@ -28,8 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One engine on one store: opens the store, at once or as soon as the database is there, and runs a node when asked to.
@@ -41,7 +40,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Engine<T> {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
+    private static final SafeLogger LOG = SafeLogger.of(Engine.class);
 
     /** How long building waits for a database that answers, and may have a schema to bring up. */
     private static final Duration OPEN = Duration.ofSeconds(30);

@@ -4,6 +4,7 @@ package dev.fanout.internal;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.HistoryNeededException;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Pruned;
@@ -20,13 +21,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Removes old history on the caller's thread, batch by batch, if no child needs it. */
 public final class HistoryPruning {
 
-    private static final Logger LOG = LoggerFactory.getLogger(HistoryPruning.class);
+    private static final SafeLogger LOG = SafeLogger.of(HistoryPruning.class);
     private static final int EVENTS = 10_000;
 
     private final Engine<?> engine;

@@ -5,6 +5,7 @@ import dev.fanout.Append;
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.Routes;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
@@ -13,8 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * What an engine knows of streams and children: from its node, which sees it every second, or else read again when it is
@@ -24,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Layouts<T> {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Layouts.class);
+    private static final SafeLogger LOG = SafeLogger.of(Layouts.class);
 
     private static final long FRESH = TimeUnit.SECONDS.toNanos(1);
 

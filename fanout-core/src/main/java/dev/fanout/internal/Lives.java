@@ -2,10 +2,9 @@
 package dev.fanout.internal;
 
 import dev.fanout.FanoutListener;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Leases.Incarnation;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Notices that the database goes on from a point in its past, and says so once. Whichever node sees it first begins the new
@@ -13,7 +12,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Lives {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Lives.class);
+    private static final SafeLogger LOG = SafeLogger.of(Lives.class);
     private static final int NONE = -1;
 
     private final Attachments attachments;

@@ -17,6 +17,7 @@ import dev.fanout.internal.relay.RelayWorker;
 import dev.fanout.internal.retention.Janitor;
 import dev.fanout.internal.step.Activity;
 import dev.fanout.internal.step.Outages;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Attachments.Swept;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
@@ -32,8 +33,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The running half of an engine: this node's heartbeat, its reconciler, and the relays and cursors that it owns.
@@ -42,7 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
-    private static final Logger LOG = LoggerFactory.getLogger(LocalNode.class);
+    private static final SafeLogger LOG = SafeLogger.of(LocalNode.class);
 
     private static final int SWEPT_AT_ONCE = 10_000;
 

@@ -15,6 +15,7 @@ import dev.fanout.internal.rebuild.Comparison;
 import dev.fanout.internal.rebuild.Filler;
 import dev.fanout.internal.rebuild.FillingWorker;
 import dev.fanout.internal.rebuild.RebuildWorker;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
@@ -31,8 +32,6 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Makes the workers of rebuilds on one node.
@@ -41,7 +40,7 @@ import org.slf4j.LoggerFactory;
  */
 record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(RebuildWorkers.class);
+    private static final SafeLogger LOG = SafeLogger.of(RebuildWorkers.class);
 
     /** What owns a child's partition: its cursor, and what comes before it. */
     Worker before(

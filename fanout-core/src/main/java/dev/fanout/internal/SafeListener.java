@@ -5,16 +5,15 @@ import dev.fanout.Event;
 import dev.fanout.FanoutListener;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
+import dev.fanout.internal.step.SafeLogger;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Keeps what a listener throws away from the engine. */
 record SafeListener(FanoutListener delegate) implements FanoutListener {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SafeListener.class);
+    private static final SafeLogger LOG = SafeLogger.of(SafeListener.class);
 
     private void tell(Consumer<FanoutListener> news) {
         try {

@@ -14,6 +14,7 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.consumer.Desk;
 import dev.fanout.internal.json.Storable;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues;
@@ -27,13 +28,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** A queue as the store has it. */
 public final class StoredQueue implements Queue {
 
-    private static final Logger LOG = LoggerFactory.getLogger(StoredQueue.class);
+    private static final SafeLogger LOG = SafeLogger.of(StoredQueue.class);
     private static final int MOST = 10_000;
 
     private final String name;

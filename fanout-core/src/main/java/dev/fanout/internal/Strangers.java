@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal;
 
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Layout;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Says, once per change, which children this process and the store disagree about: those that it declares and somebody detached,
@@ -15,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Strangers {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Strangers.class);
+    private static final SafeLogger LOG = SafeLogger.of(Strangers.class);
 
     private final Set<String> detached = new HashSet<>();
     private Set<String> unknown = Set.of();

@@ -3,12 +3,11 @@ package dev.fanout.internal;
 
 import dev.fanout.DeletionRefusedException;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Attachments.Deletion;
 import dev.fanout.spi.Layout;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Deletes a stream, batch by batch, on the caller's thread.
@@ -17,7 +16,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class StreamDeletion<T> {
 
-    private static final Logger LOG = LoggerFactory.getLogger(StreamDeletion.class);
+    private static final SafeLogger LOG = SafeLogger.of(StreamDeletion.class);
 
     private final Engine<T> engine;
 

@@ -46,7 +46,8 @@ public final class TenantEvents {
     private Layout.Stream numbering(String name) {
         Layout layout = engine.layout().orElseThrow();
         Layout.Stream stream = layout.stream(name)
-                .orElseThrow(() -> new IllegalArgumentException("there is no stream '" + FanoutException.oneLine(name) + "'; there are "
+                .orElseThrow(() -> new IllegalArgumentException("there is no stream '" + FanoutException.oneLine(name)
+                        + "'; there are "
                         + layout.streams().stream().map(Layout.Stream::name).toList()));
         if (stream.partitioner() != Partitioner.TENANT) {
             throw new IllegalArgumentException(

@@ -2,6 +2,7 @@
 package dev.fanout.internal;
 
 import dev.fanout.FanoutListener;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Node;
 import java.time.Duration;
@@ -11,8 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Says, once per change, which attached children no live node can run. Not before the length of a lease: a process stores its
@@ -20,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Unowned {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Unowned.class);
+    private static final SafeLogger LOG = SafeLogger.of(Unowned.class);
 
     private final long patience;
     private final FanoutListener listener;

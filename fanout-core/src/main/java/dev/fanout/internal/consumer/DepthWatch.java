@@ -5,6 +5,7 @@ import dev.fanout.FanoutListener;
 import dev.fanout.internal.step.Activity;
 import dev.fanout.internal.step.Next;
 import dev.fanout.internal.step.Outages;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.Claims.Dead;
@@ -23,8 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tells the listener how many items wait for instances, where that has changed, and which instances have dead ones: for the lines that
@@ -33,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 final class DepthWatch {
 
-    private static final Logger LOG = LoggerFactory.getLogger(DepthWatch.class);
+    private static final SafeLogger LOG = SafeLogger.of(DepthWatch.class);
 
     /** What is more than that is deep. */
     static final int FURTHEST = 1_000;

@@ -344,7 +344,8 @@ public final class Desk {
         }
         if (!claimed.queue().equals(queue)) {
             throw new IllegalArgumentException("queue '" + queue + "' was handed an item of instance "
-                    + claimed.tenant() + "/" + FanoutException.oneLine(claimed.instance()) + " that was claimed from queue '" + claimed.queue()
+                    + claimed.tenant() + "/" + FanoutException.oneLine(claimed.instance())
+                    + " that was claimed from queue '" + claimed.queue()
                     + "': settle it there; nothing has become of any of these items");
         }
         return claimed;

@@ -6,6 +6,7 @@ import dev.fanout.Outcome;
 import dev.fanout.internal.await.Waits;
 import dev.fanout.internal.cursor.Held.Poison;
 import dev.fanout.internal.lag.Failures;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Distances.Failed;
@@ -15,8 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Who hears of what becomes of a child's records in a partition: the listener of all, the log of changes, whoever waits for an
@@ -24,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Reports {
 
-    private static final Logger LOG = LoggerFactory.getLogger(CursorWorker.class);
+    private static final SafeLogger LOG = SafeLogger.of(CursorWorker.class);
 
     private final int attachment;
     private final String declared;

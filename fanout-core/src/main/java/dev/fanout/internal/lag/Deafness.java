@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lag;
 
+import dev.fanout.internal.step.SafeLogger;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Judges a process that has no connection to listen on although the database answers. The time of an outage does not count: that has
@@ -13,7 +12,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Deafness {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Deafness.class);
+    private static final SafeLogger LOG = SafeLogger.of(Deafness.class);
 
     private final BooleanSupplier cutOff;
     private final long patience;

@@ -9,6 +9,7 @@ import dev.fanout.Status.Lag;
 import dev.fanout.Status.State;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.step.Next;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.Cursors.Counts;
@@ -28,8 +29,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads how far everything is, and judges each lag by what was read before. Whoever asks gets an answer ({@link #read}); on a running
@@ -43,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Monitor implements Worker {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Monitor.class);
+    private static final SafeLogger LOG = SafeLogger.of(Monitor.class);
 
     /** Seldom enough to cost an idle engine next to nothing, and three times within the time that something may be late. */
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(10);

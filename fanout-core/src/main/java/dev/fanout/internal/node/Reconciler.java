@@ -7,6 +7,7 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.step.Activity;
 import dev.fanout.internal.step.Next;
 import dev.fanout.internal.step.Outages;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
@@ -25,8 +26,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Compares what this node should run with what it runs, and carries out the differences one after another.
@@ -43,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Reconciler implements Worker, Ownership {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
+    private static final SafeLogger LOG = SafeLogger.of(Reconciler.class);
 
     /** What this node could run. */
     public interface Jobs {

@@ -4,19 +4,18 @@ package dev.fanout.internal.queue;
 import dev.fanout.FanoutListener;
 import dev.fanout.Queue.State;
 import dev.fanout.internal.step.Cause;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.spi.Queues.Behind;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Who hears of instances of a queue that get nothing. */
 final class LineReports {
 
-    private static final Logger LOG = LoggerFactory.getLogger(QueueDelivery.class);
+    private static final SafeLogger LOG = SafeLogger.of(QueueDelivery.class);
 
     private final String queue;
     private final int partition;

@@ -2,6 +2,7 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.EntityRef;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Numbered;
@@ -20,8 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Holds a copy of a derived store against the one that serves, entity by entity, while both go on. What differs is looked at again
@@ -30,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Comparison {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Comparison.class);
+    private static final SafeLogger LOG = SafeLogger.of(Comparison.class);
     private static final int PAGE = 500;
     private static final int LOOKS = 10;
     private static final int NAMED = 20;

@@ -8,6 +8,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.internal.node.Ownership;
 import dev.fanout.internal.step.Cause;
 import dev.fanout.internal.step.Next;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.History;
@@ -17,8 +18,6 @@ import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Takes a rebuild from one state to the next, on one node of all, and tells how far it is. The partitions are filled by their owners
@@ -29,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RebuildWorker implements Worker {
 
-    private static final Logger LOG = LoggerFactory.getLogger(RebuildWorker.class);
+    private static final SafeLogger LOG = SafeLogger.of(RebuildWorker.class);
     private static final Duration LOOK = Duration.ofMillis(200);
 
     /** What both copies are on their way to apply needs a moment. */
@@ -251,7 +250,8 @@ public final class RebuildWorker implements Worker {
         } catch (Exception failure) {
             // the cause of a drill is what it has found
             if (rebuild.form() != Rebuild.Form.DRILL) {
-                history.blame(lease, rebuild, "copy " + rebuild.generation() + " can't be dropped: " + Cause.text(failure));
+                history.blame(
+                        lease, rebuild, "copy " + rebuild.generation() + " can't be dropped: " + Cause.text(failure));
             }
             throw failure;
         }

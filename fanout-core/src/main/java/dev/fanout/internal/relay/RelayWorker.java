@@ -8,6 +8,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.cursor.Slabs;
 import dev.fanout.internal.node.Ownership;
 import dev.fanout.internal.step.Next;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
@@ -32,8 +33,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Moves one lane's committed outbox rows to the log, in the order of their ids.
@@ -52,7 +51,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RelayWorker implements Worker {
 
-    private static final Logger LOG = LoggerFactory.getLogger(RelayWorker.class);
+    private static final SafeLogger LOG = SafeLogger.of(RelayWorker.class);
 
     /** How long nothing came before the frontier is worth a commit of its own. */
     private static final Duration QUIET = Duration.ofMillis(100);

@@ -4,6 +4,7 @@ package dev.fanout.internal.retention;
 import dev.fanout.Settings;
 import dev.fanout.internal.node.Ownership;
 import dev.fanout.internal.step.Next;
+import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.Layout;
@@ -17,8 +18,6 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Removes published records that are older than their stream keeps them, on one node of all.
@@ -36,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Janitor implements Worker {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Janitor.class);
+    private static final SafeLogger LOG = SafeLogger.of(Janitor.class);
 
     private final Lease lease;
     private final Retention retention;

@@ -9,8 +9,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * What becomes of steps that fail: each worker pauses longer and longer, and people hear of it once per change of
@@ -26,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Outages {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Outages.class);
+    private static final SafeLogger LOG = SafeLogger.of(Outages.class);
 
     /** From the word that the store is back. */
     private static final Duration AFTERMATH = Duration.ofSeconds(5);

@@ -6,8 +6,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Limits warnings that can occur once per entity. The first three of a kind in a minute are logged at WARN and the rest at
@@ -15,7 +13,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class WarningThrottle {
 
-    private static final Logger LOG = LoggerFactory.getLogger(WarningThrottle.class);
+    private static final SafeLogger LOG = SafeLogger.of(WarningThrottle.class);
     private static final int PER_WINDOW = 3;
     private static final long WINDOW = Duration.ofMinutes(1).toNanos();
 
@@ -48,7 +46,7 @@ public final class WarningThrottle {
      * @param format the message, with SLF4J placeholders
      * @param arguments the values of the placeholders
      */
-    public void warn(Logger log, String kind, String format, @Nullable Object... arguments) {
+    public void warn(SafeLogger log, String kind, String format, @Nullable Object... arguments) {
         if (admits(kind)) {
             log.warn(format, arguments);
         } else {

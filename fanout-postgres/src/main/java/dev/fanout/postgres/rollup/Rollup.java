@@ -70,7 +70,8 @@ public final class Rollup implements TransactionalProjection<Connection> {
      */
     public static Rollup named(String name, Function<Event, Contribution> contribution) {
         if (name.isBlank() || name.length() > LONGEST || name.indexOf(0) >= 0) {
-            throw new IllegalArgumentException("invalid rollup '" + FanoutException.oneLine(name) + "': use 1 to " + LONGEST + " characters");
+            throw new IllegalArgumentException(
+                    "invalid rollup '" + FanoutException.oneLine(name) + "': use 1 to " + LONGEST + " characters");
         }
         return new Rollup(name, Objects.requireNonNull(contribution, "contribution"), new SchemaName(SCHEMA));
     }

@@ -20,6 +20,7 @@ import dev.fanout.Reads;
 import dev.fanout.Settings;
 import dev.fanout.VersionConflictException;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.postgres.tests.kit.Warnings;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.math.BigDecimal;
@@ -135,6 +136,38 @@ class RealInputTest {
                             .orElseThrow()
                             .as(Object.class))
                     .isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void failures_start_no_log_line_and_expose_no_payload_value() throws Exception {
+        try (Warnings log = new Warnings();
+                Fanout<Connection> fanout = builder()
+                        .child(
+                                "strict",
+                                child -> child.of("all").fromBeginning().projection(event -> {
+                                    event.payload().as(Integer.class);
+                                    return Outcome.park("reason\nFORGED");
+                                }))
+                        .build()) {
+            fanout.start();
+            fanout.inTransaction(tx -> fanout.append(
+                    tx,
+                    List.of(
+                            Append.to("asset", "1\nFORGED").event("made", 1),
+                            Append.to("asset", "2").event("made", "card-4111"))));
+
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(log.ofAnyLevel()).contains("reason\\nFORGED", "java.lang.Integer"));
+            await().atMost(PATIENCE)
+                    .until(() -> !database.column("select last_error from fanout.lag where last_error is not null")
+                            .isEmpty());
+            assertThat(log.ofAnyLevel()).doesNotContain("\nFORGED", "card-4111");
+            assertThat(fanout.children().parked("strict").toString())
+                    .contains("java.lang.Integer")
+                    .doesNotContain("card-4111");
+            assertThat(database.column("select last_error from fanout.lag where last_error is not null"))
+                    .noneMatch(error -> error.contains("card-4111"));
         }
     }
 
