@@ -39,7 +39,7 @@ import java.util.Map;
  *
  * <p>Steps do not wait for the disk. What is lost then is a suffix of them, the events are delivered again, and the gates
  * that were lost with the cursor let them through; a transactional child's own rows were written by the same transactions, and
- * are lost with them.
+ * are lost with them. The exception is a delivery that appended events: it commits synchronously ({@code end-delivery.sql}).
  */
 public final class PostgresCursors implements Cursors<Connection> {
 

@@ -36,7 +36,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Invariants. The fence comes last: whoever takes the lease waits for this commit and then sees its rows. The publication
  * comes first of what writes: its transaction id is then younger than its snapshot, and {@link Publication#next} is above the
  * id of every transaction that had drawn an outbox id before. The commit does not wait for the disk: a crash loses a
- * publication as a whole, and its rows are in the outbox again.
+ * publication as a whole, and its rows are in the outbox again. The exception is a publication that assigns tenant sequence numbers.
  *
  * <p>A relay that waits looks often, and mostly for nothing. A look that does not expect rows begins with a probe: one
  * statement that locks and writes nothing. Only if it finds a row does the publication follow, with its own snapshot.
@@ -111,14 +111,11 @@ public final class PostgresOutbox implements Outbox {
         String publish = numbered ? "publish-numbered" : "publish";
         Set<String> passedOver = new HashSet<>();
         Publication publication = steps.run("publishing", request.lease(), (connection, opening, answersOfOpening) -> {
-            try (PreparedStatement statement = connection.prepareStatement(statements.chain(
-                    opening,
-                    "demand-tails",
-                    publish,
-                    "keep-frontier",
-                    "demand-timeline",
-                    "demand-origin",
-                    "demand-lease"))) {
+            String sql = statements.chain(
+                    opening, "demand-tails", publish, "keep-frontier", "demand-timeline", "demand-origin", "demand-lease");
+            // Readers resume from a tenant sequence number. If a crash reassigned it, they would skip an event.
+            String durably = numbered ? ";\n" + statements.get("commit-durably") : "";
+            try (PreparedStatement statement = connection.prepareStatement(sql + durably)) {
                 bind(request, looked, statement);
                 return publication(
                         Answers.of(statement).skip(answersOfOpening + 1).rows(), request, numbered, passedOver);

@@ -1,8 +1,15 @@
 -- Opens the transaction of a transactional delivery: as begin-engine.sql, but what the application runs in it is planned as ever.
 -- The mark is gone with the transaction (end-delivery.sql asks for it).
+-- Also records two values for end-delivery.sql: the session's synchronous_commit, and this backend's count of inserted events, which
+-- may still include earlier transactions. The subquery reads the setting before the outer query changes it.
 -- Parameters: 1 idle timeout, with its unit (Database.idleTimeout)
--- Reads: nothing · Locks: nothing
+-- Reads: pg_class by name · Locks: nothing
 set transaction isolation level read committed, read write;
 select pg_catalog.set_config('synchronous_commit', 'off', true),
        pg_catalog.set_config('idle_in_transaction_session_timeout', ?, true),
-       pg_catalog.set_config('fanout.delivery', 'begun', true)
+       pg_catalog.set_config('fanout.delivery', 'begun', true),
+       pg_catalog.set_config('fanout.synchronous_commit', s.level, true),
+       pg_catalog.set_config('fanout.events_inserted',
+           (select coalesce(sum(pg_catalog.pg_stat_get_xact_tuples_inserted(c.oid)), 0)::text
+              from pg_catalog.pg_class c where c.relname = 'event' and c.relkind = 'r'), true)
+  from (select pg_catalog.current_setting('synchronous_commit') as level offset 0) s
