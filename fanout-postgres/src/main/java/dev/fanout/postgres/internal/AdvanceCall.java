@@ -141,7 +141,7 @@ final class AdvanceCall {
                     .add(step.partition())
                     .add(blocked.stream().mapToLong(Blocked::entityNo).toArray())
                     .add(blocked.stream().mapToLong(Blocked::version).toArray())
-                    .add(blocked.stream().map(Blocked::cause).toArray(String[]::new))
+                    .addCauses(blocked.stream().map(Blocked::cause).toArray(String[]::new))
                     .add(blocked.stream().mapToInt(Blocked::attempts).toArray())
                     .add(blocked.stream().mapToInt(Blocked::answered).toArray());
         }

@@ -14,6 +14,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A shorter limit of the application's stays, and whatever there was before is there again afterwards. Setting it costs no
  * round trip. A connection that refuses is used without.
+ *
+ * <p>The {@link DriverOptions} change at the same points: suspended for the engine's statements, restored for the application's.
  */
 final class AnswerLimit {
 
@@ -21,15 +23,22 @@ final class AnswerLimit {
 
     private final Connection connection;
     private final int limit;
+    private final DriverOptions options;
     private @Nullable Integer before;
 
-    AnswerLimit(Connection connection, Duration limit) {
+    AnswerLimit(Connection connection, Duration limit) throws SQLException {
         this.connection = connection;
+        this.options = new DriverOptions(connection);
         this.limit = (int) Math.min(Math.max(1, limit.toMillis()), Integer.MAX_VALUE);
+    }
+
+    DriverOptions options() {
+        return options;
     }
 
     /** From here on, what is sent is the engine's own. */
     void set() {
+        options.suspend();
         limitTo(limit);
     }
 
@@ -38,6 +47,7 @@ final class AnswerLimit {
      * Its thread would otherwise wait for ever on a connection that fell silent, which no interrupt ends.
      */
     void lend(Duration most) {
+        options.restore();
         limitTo((int) Math.min(Math.max(1, most.toMillis()), Integer.MAX_VALUE));
     }
 
@@ -57,6 +67,7 @@ final class AnswerLimit {
 
     /** From here on, what is sent is the application's. A broken connection can't be restored, and need not be. */
     void lift() {
+        options.restore();
         Integer found = before;
         if (found != null) {
             before = null;

@@ -25,7 +25,6 @@ public final class Database {
 
     private final SchemaName schema;
     private final Statements statements;
-    private final DataSource pool;
     private final Sessions sessions;
     private final DirectConnections direct;
     private volatile @Nullable Declaration declaration;
@@ -52,8 +51,7 @@ public final class Database {
     public Database(SchemaName schema, DataSource pool, DirectConnections direct) {
         this.schema = schema;
         this.statements = new Statements(schema);
-        this.pool = pool;
-        this.sessions = new Sessions(pool, this::answer);
+        this.sessions = new Sessions(pool, statements, this::answer);
         this.direct = direct;
     }
 
@@ -82,10 +80,6 @@ public final class Database {
      */
     public Sessions sessions() {
         return sessions;
-    }
-
-    DataSource pool() {
-        return pool;
     }
 
     /**

@@ -90,7 +90,7 @@ final class EnqueueCall {
                 .add(behind.stream().map(one -> one.state().name()).toArray(String[]::new))
                 .add(longs(behind, Behind::change))
                 .add(behind.stream().mapToInt(Behind::attempts).toArray())
-                .add(behind.stream().map(Behind::cause).toArray(String[]::new));
+                .addCauses(behind.stream().map(Behind::cause).toArray(String[]::new));
     }
 
     private void bindJoined(Parameters parameters, Collection<Long> joined) throws SQLException {
@@ -109,7 +109,7 @@ final class EnqueueCall {
                 .add(longs(blocks, Block::entityNo))
                 .add(blocks.stream().mapToInt(Block::attempts).toArray())
                 .add(parked)
-                .add(blocks.stream().map(Block::cause).toArray(String[]::new));
+                .addCauses(blocks.stream().map(Block::cause).toArray(String[]::new));
     }
 
     private static void bindDecided(Parameters parameters, Collection<Decided> decided) throws SQLException {

@@ -28,7 +28,7 @@ final class MigrationConnections implements DataSource {
     @Override
     public Connection getConnection() throws SQLException {
         Connection direct = database.direct().open("migration", ANSWER).orElse(null);
-        return direct == null ? database.pool().getConnection() : direct;
+        return direct == null ? database.sessions().borrow() : direct;
     }
 
     @Override

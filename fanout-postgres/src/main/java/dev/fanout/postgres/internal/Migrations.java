@@ -181,6 +181,7 @@ final class Migrations {
         Statements statements = database.statements();
         database.sessions().shared("migrating schema " + schema(), (connection, limit) -> {
             limit.lend(MigrationConnections.ANSWER);
+            limit.options().suspend();
             try (Statement statement = connection.createStatement()) {
                 statement.setEscapeProcessing(false);
                 statement.execute(statements.chain("begin-open", "lock-schema"));

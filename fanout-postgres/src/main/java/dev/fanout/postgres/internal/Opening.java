@@ -73,7 +73,7 @@ public final class Opening {
      * met at once is a wrong address; one that answers where nobody did before may be about to be promoted.
      */
     private void meet() {
-        try (Connection connection = pool.connect(database.pool()::getConnection, MEET)) {
+        try (Connection connection = pool.connect(database.sessions()::borrow, MEET)) {
             Standby.refuse(connection);
         } catch (SQLException e) {
             if (SqlFailures.readOnly(e)) {

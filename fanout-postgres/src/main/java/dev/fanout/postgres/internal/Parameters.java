@@ -41,6 +41,22 @@ final class Parameters {
         return this;
     }
 
+    /** Sets diagnostic text, escaped where the database's encoding cannot hold it. */
+    Parameters addCause(@Nullable String cause) throws SQLException {
+        return add(cause == null ? null : DatabaseEncoding.escape(cause, statement.getConnection()));
+    }
+
+    /** As {@link #addCause}, for an array whose elements may be null. */
+    Parameters addCauses(String[] causes) throws SQLException {
+        String[] escaped = causes.clone();
+        for (int i = 0; i < escaped.length; i++) {
+            if (escaped[i] != null) {
+                escaped[i] = DatabaseEncoding.escape(escaped[i], statement.getConnection());
+            }
+        }
+        return add(escaped);
+    }
+
     Parameters add(@Nullable UUID value) throws SQLException {
         statement.setObject(++set, value, Types.OTHER);
         return this;

@@ -267,7 +267,7 @@ public final class PostgresClaims implements Claims {
                         .add(EventRows.micros(how.after()))
                         .add(how.failed() ? 1 : 0)
                         .add(how.failed() ? how.attempts() : Integer.MAX_VALUE)
-                        .add(how.cause());
+                        .addCause(how.cause());
                 return at(claims, Answers.of(statement).skip(answers + 1).rows());
             }
         };

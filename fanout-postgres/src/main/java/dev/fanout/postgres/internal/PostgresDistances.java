@@ -139,7 +139,7 @@ public final class PostgresDistances implements Distances {
                         .add(database.idleTimeout())
                         .add(failures.stream().mapToInt(Failed::attachment).toArray())
                         .add(failures.stream().mapToInt(Failed::partition).toArray())
-                        .add(failures.stream().map(Failed::cause).toArray(String[]::new));
+                        .addCauses(failures.stream().map(Failed::cause).toArray(String[]::new));
                 return statement.execute();
             }
         });

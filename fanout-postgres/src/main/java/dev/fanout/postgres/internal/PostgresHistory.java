@@ -165,7 +165,7 @@ public final class PostgresHistory implements History {
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(database.idleTimeout())
-                        .add(Causes.storable(cause))
+                        .addCause(Causes.storable(cause))
                         .add(rebuild.no())
                         .add(lease.resource())
                         .add(lease.node())

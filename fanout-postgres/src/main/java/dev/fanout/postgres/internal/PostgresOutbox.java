@@ -112,7 +112,13 @@ public final class PostgresOutbox implements Outbox {
         Set<String> passedOver = new HashSet<>();
         Publication publication = steps.run("publishing", request.lease(), (connection, opening, answersOfOpening) -> {
             String sql = statements.chain(
-                    opening, "demand-tails", publish, "keep-frontier", "demand-timeline", "demand-origin", "demand-lease");
+                    opening,
+                    "demand-tails",
+                    publish,
+                    "keep-frontier",
+                    "demand-timeline",
+                    "demand-origin",
+                    "demand-lease");
             // Readers resume from a tenant sequence number. If a crash reassigned it, they would skip an event.
             String durably = numbered ? ";\n" + statements.get("commit-durably") : "";
             try (PreparedStatement statement = connection.prepareStatement(sql + durably)) {

@@ -40,6 +40,7 @@ record Server(
         try (PreparedStatement ask = connection.prepareStatement(sql);
                 ResultSet row = ask.executeQuery()) {
             row.next();
+            refuseUnsupportedSettings(connection, row);
             return new Server(
                     row.getInt("version_num"),
                     row.getString("version"),
@@ -48,6 +49,22 @@ record Server(
                     row.getBoolean("has_schema"),
                     row.getBoolean("may_use"),
                     row.getBoolean("has_history"));
+        }
+    }
+
+    private static void refuseUnsupportedSettings(Connection connection, ResultSet row) throws SQLException {
+        if (connection.isReadOnly()) {
+            throw new StartRefusedException("the DataSource returns read-only connections, and the store writes:"
+                    + " remove readOnly=true from the JDBC URL and from the pool's settings");
+        }
+        if (!row.getBoolean("array_nulls")) {
+            throw new StartRefusedException("array_nulls is off, so the server would read a null in an array parameter"
+                    + " as the text NULL: set array_nulls to on for this role or database");
+        }
+        // Only the first installation parses a string literal with a backslash.
+        if (!row.getBoolean("standard_strings") && !row.getBoolean("has_history")) {
+            throw new StartRefusedException("standard_conforming_strings is off, and the schema cannot be installed"
+                    + " that way: set standard_conforming_strings to on for this role or database");
         }
     }
 

@@ -25,18 +25,24 @@ public final class Sessions {
     /** Longer than any table is looked through, and no eternity: a network may fall silent. */
     private static final Duration PATIENCE = Duration.ofHours(1);
 
-    private final DataSource pool;
+    private final ConnectionSource source;
     private final Supplier<Duration> answer;
 
     /**
      * Makes sessions on a pool.
      *
      * @param pool the application's data source, whatever its autocommit default
+     * @param statements the store's statements
      * @param answer how long an answer to a statement of the engine may take
      */
-    public Sessions(DataSource pool, Supplier<Duration> answer) {
-        this.pool = pool;
+    public Sessions(DataSource pool, Statements statements, Supplier<Duration> answer) {
+        this.source = new ConnectionSource(pool, statements);
         this.answer = answer;
+    }
+
+    /** Borrows a connection that is outside any transaction of the application. The caller closes it. */
+    Connection borrow() throws SQLException {
+        return source.borrow();
     }
 
     /**
@@ -72,7 +78,8 @@ public final class Sessions {
     }
 
     /**
-     * Runs statements that each commit by themselves.
+     * Runs statements that each commit by themselves. Statements that are sent together commit together; where the driver's
+     * options do not ensure that, the whole step runs in one explicit transaction, which costs a second round trip.
      *
      * @param <R> what the step returns
      * @param <X> what the step may throw besides
@@ -100,20 +107,33 @@ public final class Sessions {
     }
 
     private <R, X extends Exception> R autocommit(String what, Duration longest, Step<R, X> step) throws X {
-        try (Connection connection = pool.getConnection()) {
+        try (Connection connection = source.borrow()) {
             Standby.refuse(connection);
             AnswerLimit limit = new AnswerLimit(connection, longest);
             boolean before = connection.getAutoCommit();
             limit.set();
             try {
-                connection.setAutoCommit(true);
-                return step.on(PlannerSettings.on(connection));
+                boolean implicit = limit.options().sendsChainsAtomically();
+                connection.setAutoCommit(implicit);
+                Connection planned = PlannerSettings.on(connection);
+                return implicit ? step.on(planned) : committed(planned, step);
             } finally {
                 restore(connection, before);
                 limit.lift();
             }
         } catch (SQLException e) {
             throw SqlFailures.of(what, e);
+        }
+    }
+
+    private static <R, X extends Exception> R committed(Connection connection, Step<R, X> step) throws SQLException, X {
+        try {
+            R result = step.on(connection);
+            connection.commit();
+            return result;
+        } catch (Throwable e) {
+            rollback(connection, e);
+            throw e;
         }
     }
 
@@ -146,7 +166,11 @@ public final class Sessions {
      * @throws X what the step threw
      */
     <R, X extends Exception> R shared(String what, SharedStep<R, X> step) throws X {
-        try (Connection connection = pool.getConnection()) {
+        return shared(what, source::borrow, step);
+    }
+
+    private <R, X extends Exception> R shared(String what, Attempts.Source from, SharedStep<R, X> step) throws X {
+        try (Connection connection = from.connect()) {
             Standby.refuse(connection);
             AnswerLimit limit = new AnswerLimit(connection, answer.get());
             boolean before = connection.getAutoCommit();
@@ -180,7 +204,7 @@ public final class Sessions {
      */
     public <R> R lend(String what, Appends.Work<Connection, R> work) throws Exception {
         try {
-            return this.<R, RuntimeException>shared(what, (connection, limit) -> {
+            return this.<R, RuntimeException>shared(what, source::borrowForApplication, (connection, limit) -> {
                 R result = carried(work, connection);
                 refuseIfFailed(connection);
                 return result;

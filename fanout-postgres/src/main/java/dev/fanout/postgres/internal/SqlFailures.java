@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Tells what a driver's exception means, by its SQLState and never by its text. */
+/** Tells what a driver's exception means, by its SQLState wherever that is enough. */
 public final class SqlFailures {
 
     /** admin_shutdown, crash_shutdown, cannot_connect_now, idle_session_timeout. */
@@ -38,12 +38,24 @@ public final class SqlFailures {
      */
     public static FanoutException of(String what, SQLException failure) {
         if (!unavailable(failure)) {
-            return new SqlFailedException(what, failure);
+            return new SqlFailedException(what + remedy(failure), failure);
         }
         String why = readOnly(failure)
                 ? Standby.REFUSED
                 : "the database can't be reached or was lost on the way: " + reason(failure);
         return new StoreUnavailableException(what + ": " + why, failure);
+    }
+
+    /** Names the setting behind a failure whose own message does not. */
+    private static String remedy(SQLException failure) {
+        return switch (state(failure)) {
+            case "22P05" ->
+                " (the text has a character that the database's encoding, server_encoding, cannot store:"
+                        + " remove the character, or use a UTF8 database)";
+            case "25001" ->
+                " (if the driver has autosave on, turn it off, or use a DataSource whose connections support unwrap)";
+            default -> "";
+        };
     }
 
     /** Pools wrap what the server said, once or more often. */
@@ -80,7 +92,7 @@ public final class SqlFailures {
     public static boolean unavailable(SQLException failure) {
         String state = state(failure);
         return failure instanceof SQLTransientConnectionException
-                || state.startsWith("08")
+                || (state.startsWith("08") && !unreadable(failure))
                 || (state.startsWith("53") && !unreadable(failure))
                 || SERVER_LEAVES.contains(state)
                 || SESSION_ENDED.contains(state);
@@ -94,7 +106,13 @@ public final class SqlFailures {
      * @return whether asking for less may help
      */
     static boolean unreadable(SQLException failure) {
-        return TOO_MUCH.contains(state(failure));
+        return TOO_MUCH.contains(state(failure)) || exceedsResultBuffer(failure);
+    }
+
+    /** The driver reports this limit as a communication error, so only the option's name in the message identifies it. */
+    private static boolean exceedsResultBuffer(SQLException failure) {
+        return state(failure).equals("08S01")
+                && String.valueOf(failure.getMessage()).contains("maxResultBuffer");
     }
 
     /**

@@ -7,6 +7,8 @@ select pg_catalog.current_setting('server_version_num')::integer as version_num,
        pg_catalog.current_setting('server_version') as version,
        pg_catalog.current_setting('default_transaction_read_only')::boolean
            or pg_catalog.current_setting('transaction_read_only')::boolean as read_only,
+       pg_catalog.current_setting('array_nulls')::boolean as array_nulls,
+       pg_catalog.current_setting('standard_conforming_strings')::boolean as standard_strings,
        pg_catalog.current_database() as database,
        current_user as role,
        pg_catalog.to_regnamespace('${schema}') is not null as has_schema,
