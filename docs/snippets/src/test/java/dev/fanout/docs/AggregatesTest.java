@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Test;
 @FanoutTest
 class AggregatesTest {
 
+    // snippet: part
     record Part(String warehouse, long pieces) {}
+    // end
 
     private final TestDatabase database;
 
@@ -56,7 +58,7 @@ class AggregatesTest {
                             Append.to("part", "pump").event("part.stored", new Part("hamburg", 40)))));
             Drained.await(fanout, Duration.ofSeconds(30));
             // snippet: total
-            Optional<Total> hamburg = stock.total(connection, "hamburg"); // empty if nothing is there
+            Optional<Total> hamburg = stock.total(connection, "hamburg"); // empty if the group has no entities
             // end
             assertThat(hamburg)
                     .contains(new Total(2, BigDecimal.valueOf(43), BigDecimal.valueOf(3), BigDecimal.valueOf(40)));

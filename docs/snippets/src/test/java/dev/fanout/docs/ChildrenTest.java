@@ -23,6 +23,7 @@ import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -115,16 +116,17 @@ class ChildrenTest {
             Appended before = append(fanout, "1", "class");
             // snippet: attach
             Children<Connection> children = fanout.children();
-            children.detach("asset-search"); // nothing it does from now on is stored
-            children.attach("asset-search"); // anew, at the tail
-            children.attach(ChildSpec.<Connection>named("audit-copy") // one that was not declared at build
+            children.detach("asset-search"); // stops the child and discards its cursor
+            children.attach("asset-search"); // starts again at the tail
+            children.attach(ChildSpec.<Connection>named("audit-copy") // not declared in the builder
                     .of("assets")
                     .projection(new AuditCopy())
                     .fromBeginning());
-            children.pause("asset-search"); // stands still, forgets nothing
+            children.pause("asset-search"); // keeps the cursor
             children.resume("asset-search");
-            children.list(); // name, stream, epoch, state, known here?, needs rebuild?
+            List<Children.Child> all = children.list(); // state, epoch, needsRebuild and more
             // end
+            assertThat(all).extracting(Child::name).contains("asset-search", "audit-copy");
             assertThat(fanout.awaitApplied("audit-copy", before, SOON)).isEqualTo(Applied.APPLIED);
             Appended after = append(fanout, "1", "class");
             assertThat(fanout.awaitApplied("asset-search", after, SOON)).isEqualTo(Applied.APPLIED);

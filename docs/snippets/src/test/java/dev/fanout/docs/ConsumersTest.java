@@ -14,8 +14,6 @@ import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
-import dev.fanout.Queue.Item;
-import dev.fanout.Queue.Settled;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -51,18 +49,18 @@ class ConsumersTest {
             reviews.register(InstanceSpec.of("reviewer-7"));
             assign(fanout, "1");
             // snippet: claim
-            List<Item> items = reviews.claim(100, Duration.ofMinutes(1));
-            for (Item item : items) {
-                tell(item.instance(), item.event());
+            List<Queue.Item> items = reviews.claim(100, Duration.ofMinutes(1));
+            for (Queue.Item item : items) {
+                process(item.instance(), item.event());
             }
-            Settled settled = reviews.acknowledge(items); // settled.lost(): somebody else has those
+            Queue.Settled settled = reviews.acknowledge(items); // settled.lost() lists items whose lease was lost
             // end
             assertThat(settled.complete()).isTrue();
             assertThat(told.poll()).isEqualTo("reviewer-7 1");
 
             // snippet: consume
             ConsumerSpec spec = ConsumerSpec.of(item -> {
-                tell(item.instance(), item.event());
+                process(item.instance(), item.event());
                 return Outcome.applied();
             });
             Consumer consumer = reviews.consume(spec.concurrency(8));
@@ -73,7 +71,7 @@ class ConsumersTest {
         }
     }
 
-    private void tell(String instance, Event event) {
+    private void process(String instance, Event event) {
         told.add(instance + " " + event.entity().id());
     }
 

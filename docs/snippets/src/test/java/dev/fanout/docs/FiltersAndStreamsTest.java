@@ -11,7 +11,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import dev.fanout.StreamSpec.Partitioner;
+import dev.fanout.StreamSpec;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -58,10 +58,8 @@ class FiltersAndStreamsTest {
                 fanout.start();
                 Appended record = append(fanout, "1", "record");
                 Appended module = append(fanout, "2", "module");
-                // snippet: filtered
                 Applied became = fanout.awaitApplied("types-index", module, Duration.ofSeconds(10));
                 assertThat(became).isEqualTo(Applied.FILTERED);
-                // end
                 assertThat(fanout.awaitApplied("types-index", record, Duration.ofSeconds(30)))
                         .isEqualTo(Applied.APPLIED);
                 assertThat(fanout.awaitApplied("public-site", module, Duration.ofSeconds(30)))
@@ -79,7 +77,7 @@ class FiltersAndStreamsTest {
             // snippet: child-stream
             Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
                             "assets", s -> s.entities("asset").partitions(4))
-                    .stream("audit", s -> s.partitions(16).partitioner(Partitioner.TENANT))
+                    .stream("audit", s -> s.partitions(16).partitioner(StreamSpec.Partitioner.TENANT))
                     .child("assets-to-audit", c -> c.of("assets").filter(Filter.type("asset.*")).stream("audit"))
                     .child("audit-table", c -> c.of("audit").projection(auditTable))
                     .build();

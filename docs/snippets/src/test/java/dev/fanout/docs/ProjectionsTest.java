@@ -21,8 +21,9 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -56,19 +57,16 @@ class ProjectionsTest {
     // snippet: self-gated
     static final class NamesCache implements Projection {
 
-        private final Map<String, Entry> cache = new HashMap<>();
+        private final Map<String, Entry> cache = new ConcurrentHashMap<>();
 
         record Entry(long version, boolean deleted, String name) {}
 
         @Override
         public Outcome apply(Event event) {
-            Entry newer = new Entry(
+            Entry entry = new Entry(
                     event.gateVersion(), event.deleted(), event.payload().json());
-            cache.merge(
-                    event.entity().id(),
-                    newer,
-                    (there, arriving) ->
-                            arriving.version() > there.version() ? arriving : there); // the store refuses older writes
+            // Keep the higher version, so that a late write cannot replace a newer one.
+            cache.merge(event.entity().id(), entry, (old, next) -> next.version() > old.version() ? next : old);
             return Outcome.applied();
         }
 
@@ -83,12 +81,16 @@ class ProjectionsTest {
     void derived_rows_and_a_cache_follow_the_primary() throws Exception {
         database.execute("create table asset_name (id text primary key, name text not null)");
         NamesCache cache = new NamesCache();
-        try (Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(database.pool(5))).stream(
-                        "names", s -> s.entities("asset"))
-                .child("names-table", c -> c.of("names").transactional(new NamesTable()))
-                .child("names-cache", c -> c.of("names").selfGated(cache))
-                .build()) {
-            fanout.start();
+        DataSource dataSource = database.pool(5);
+        // snippet: declare-projections
+        Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
+                        "assets", s -> s.entities("asset"))
+                .child("names-table", c -> c.of("assets").transactional(new NamesTable()))
+                .child("names-cache", c -> c.of("assets").selfGated(cache))
+                .build();
+        fanout.start();
+        // end
+        try (fanout) {
             fanout.inTransaction(
                     tx -> fanout.append(tx, Append.to("asset", "42").event("asset.renamed", "pump-7")));
             Drained.await(fanout, Duration.ofSeconds(30));
@@ -97,7 +99,6 @@ class ProjectionsTest {
         assertThat(cache.cache.get("42").name()).isEqualTo("\"pump-7\"");
     }
 
-    // snippet: contract
     @Nested
     class NamesCacheContract extends ProjectionContract {
 
@@ -146,11 +147,9 @@ class ProjectionsTest {
             broken = false;
         }
     }
-    // end
 
     @Test
     void code_that_appends_is_tested_without_a_database() {
-        // snippet: recorder
         AppendRecorder<Connection> recorder = AppendRecorder.create();
         Fanout<Connection> fanout = Fanout.builder(recorder).stream("assets", s -> s.entities("asset"))
                 .build();
@@ -158,7 +157,6 @@ class ProjectionsTest {
         fanout.append(null, Append.to("asset", "42").event("asset.renamed", "pump-7")); // your code, with any handle
 
         assertThat(recorder.events()).extracting(Event::type).containsExactly("asset.renamed");
-        // end
         fanout.close();
     }
 }

@@ -66,8 +66,8 @@ class QueuesTest {
             // snippet: instance-filter
             FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(dataSource))
                     .instanceFilter("shorter-than", config -> {
-                        int most = Objects.requireNonNull(config.as(Integer.class));
-                        return event -> event.payload().json().length() < most;
+                        int maxLength = Objects.requireNonNull(config.as(Integer.class));
+                        return event -> event.payload().json().length() < maxLength;
                     });
             // end
             try (Fanout<Connection> fanout = builder.stream("work", s -> s.entities("task"))
@@ -77,7 +77,7 @@ class QueuesTest {
                 Queue reviews = fanout.queue("reviews");
                 // snippet: instance-by-function
                 reviews.register(InstanceSpec.of("acme", "skimmer")
-                        .filter(Filter.type("task.*")) // spares the function the rest
+                        .filter(Filter.type("task.*")) // the function sees only these events
                         .filter("shorter-than")
                         .config(400));
                 // end

@@ -44,8 +44,13 @@ class ReadYourWritesTest {
             fanout.start();
             Appended renamed = fanout.inTransaction(
                     tx -> fanout.append(tx, Append.to("asset", "42").event("asset.renamed", "pump-7")));
+            // snippet: await-child
+            Applied result = fanout.awaitApplied("asset-search", renamed, Duration.ofSeconds(1));
+            Map<String, String> source = result == Applied.APPLIED ? search : table; // fall back to the primary
+            // end
+            assertThat(source).containsEntry("42", "pump-7");
             // snippet: token
-            String token = renamed.token(); // for a header, a cookie or a URL
+            String token = renamed.token(); // safe in a header, a cookie or a URL
             // end
             // snippet: reads
             Reads assets = Reads.of(fanout, "asset-search", Duration.ofMillis(50));
@@ -53,7 +58,7 @@ class ReadYourWritesTest {
             // end
             assertThat(name).isEqualTo("pump-7");
             // snippet: await-all
-            Map<String, Applied> seen = fanout.awaitApplied(renamed, Duration.ofSeconds(1)); // by child
+            Map<String, Applied> seen = fanout.awaitApplied(renamed, Duration.ofSeconds(1)); // keyed by child name
             // end
             assertThat(seen).containsOnlyKeys("asset-search");
         }

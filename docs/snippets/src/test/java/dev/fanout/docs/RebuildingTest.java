@@ -16,7 +16,7 @@ import dev.fanout.Progress;
 import dev.fanout.ProgressBar;
 import dev.fanout.Projection;
 import dev.fanout.Rebuild;
-import dev.fanout.Rebuilds.Option;
+import dev.fanout.Rebuilds;
 import dev.fanout.Settings;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
@@ -32,7 +32,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -55,11 +54,15 @@ class RebuildingTest {
 
     private static final AtomicInteger MAILS = new AtomicInteger();
 
+    private static void sendMail(Event unused) {
+        MAILS.incrementAndGet();
+    }
+
     // snippet: generations
     static final class Names implements Projection, Inspectable<Projection> {
 
-        private final Map<Integer, Map<String, String>> copies =
-                new ConcurrentHashMap<>(); // in life: index-0, index-1 ..
+        // One map per generation. A search engine would use one index per generation.
+        private final Map<Integer, Map<String, String>> copies = new ConcurrentHashMap<>();
         private volatile int serving;
 
         @Override
@@ -79,7 +82,7 @@ class RebuildingTest {
 
         @Override
         public void activate(int generation) {
-            serving = generation; // in life: point the alias at index-<generation>
+            serving = generation; // a search engine would move its alias here
         }
 
         @Override
@@ -95,7 +98,7 @@ class RebuildingTest {
         private Outcome write(int generation, Event event) {
             copy(generation).put(event.entity().id(), event.payload().json());
             if (!event.replayed()) {
-                MAILS.incrementAndGet(); // what can't be taken back is done for new events only
+                sendMail(event); // run side effects for new events only
             }
             return Outcome.applied();
         }
@@ -135,7 +138,7 @@ class RebuildingTest {
             }
             await().atMost(SOON).until(() -> fanout.status().isDrained());
             // snippet: rebuild
-            fanout.rebuilds().start("names"); // empties it, and fills it from the history
+            fanout.rebuilds().start("names"); // calls reset(), then replays the history
             Rebuild report = fanout.rebuilds()
                     .await("names", Duration.ofHours(1), ProgressBar.on(System.err))
                     .orElseThrow();
@@ -144,13 +147,13 @@ class RebuildingTest {
             assertThat(names.find("a7")).contains("\"name of a7\"");
             assertThat(MAILS).hasValue(20);
             // snippet: beside
-            fanout.rebuilds().start("names", Option.BESIDE); // the old copy serves until the new one has caught up
+            fanout.rebuilds().start("names", Rebuilds.Option.BESIDE);
             // end
             assertThat(ended(fanout).state()).isEqualTo(Rebuild.State.DONE);
             assertThat(names.serving).isEqualTo(1);
             assertThat(names.find("a7")).contains("\"name of a7\"");
             // snippet: drill
-            fanout.rebuilds().start("names", Option.DRILL);
+            fanout.rebuilds().start("names", Rebuilds.Option.DRILL);
             // end
             assertThat(ended(fanout).cause()).isEmpty();
             // snippet: prune
@@ -168,7 +171,7 @@ class RebuildingTest {
     static final class AssetRows implements Baseline<Connection> {
 
         @Override
-        public List<Row> next(Connection tx, @Nullable String after, int limit) throws SQLException {
+        public List<Row> next(Connection tx, String after, int limit) throws SQLException {
             List<Row> rows = new ArrayList<>();
             try (PreparedStatement read =
                     tx.prepareStatement("select id, name from asset where id > ? order by id limit ? for share")) {
@@ -194,7 +197,7 @@ class RebuildingTest {
                 Fanout<Connection> fanout = started(dataSource, names)) {
             // snippet: import
             Progress imported =
-                    fanout.rebuilds().importBaseline("assets-of-2026", new AssetRows(), ProgressBar.on(System.err));
+                    fanout.rebuilds().importBaseline("existing-assets", new AssetRows(), ProgressBar.on(System.err));
             // end
             assertThat(imported.done()).isEqualTo(700);
             await().atMost(SOON).until(() -> names.copy(0).size() == 700);

@@ -6,40 +6,68 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the documents show is what compiles here and runs: each block of Java is marked with {@code <!-- snippet: name -->},
- * and stands, to the letter, between {@code // snippet: name} and {@code // end} in a source of this module.
+ * Checks that the Java in the documents compiles and runs. A block marked {@code <!-- snippet: name -->} must equal the lines
+ * between {@code // snippet: name} and {@code // end} in a source of this module. A block marked {@code <!-- imports -->} must
+ * list exactly the imports that the snippets of its page use.
  */
 class SnippetsTest {
 
     private static final Path ROOT = Path.of("..", "..");
     private static final Path SOURCES = Path.of("src", "test", "java");
+    private static final String IMPORTS = "<!-- imports -->";
+    private static final Pattern COMMENT_OR_STRING = Pattern.compile("\"[^\"\\n]*\"|//.*");
+
+    private record Snippet(String code, List<String> imports) {}
 
     @Test
     void every_block_of_java_in_the_documents_is_marked_and_compiled() throws IOException {
-        Map<String, String> compiled = compiled();
+        Map<String, Snippet> compiled = compiled();
         for (Path document : documents()) {
             shown(document)
                     .forEach((name, code) -> assertThat(code)
                             .as("snippet '%s' of %s", name, document)
-                            .isEqualTo(compiled.get(name)));
+                            .isEqualTo(
+                                    compiled.containsKey(name)
+                                            ? compiled.get(name).code()
+                                            : null));
         }
     }
 
     @Test
     void every_compiled_snippet_is_shown_somewhere() throws IOException {
-        List<String> shown = new ArrayList<>();
+        Set<String> shown = new TreeSet<>();
         for (Path document : documents()) {
             shown.addAll(shown(document).keySet());
         }
         assertThat(compiled().keySet()).containsExactlyInAnyOrderElementsOf(shown);
+    }
+
+    @Test
+    void an_import_block_lists_the_imports_that_its_page_uses() throws IOException {
+        Map<String, Snippet> compiled = compiled();
+        for (Path document : documents()) {
+            List<String> lines = Files.readAllLines(document);
+            int marker = lines.indexOf(IMPORTS);
+            if (marker >= 0) {
+                Set<String> used = new TreeSet<>();
+                shown(document)
+                        .keySet()
+                        .forEach(name -> used.addAll(compiled.get(name).imports()));
+                assertThat(block(lines, marker + 1))
+                        .as("imports of %s", document)
+                        .containsExactlyElementsOf(used);
+            }
+        }
     }
 
     static List<Path> documents() throws IOException {
@@ -56,13 +84,11 @@ class SnippetsTest {
         String previous = "";
         List<String> lines = Files.readAllLines(document);
         for (int i = 0; i < lines.size(); i++) {
-            if (lines.get(i).equals("```java")) {
+            if (lines.get(i).equals("```java") && !previous.equals(IMPORTS)) {
                 assertThat(previous)
                         .as("the line above the block at %s:%s", document, i + 1)
                         .startsWith("<!-- snippet: ");
-                List<String> code = lines.subList(i + 1, lines.size()).stream()
-                        .takeWhile(line -> !line.equals("```"))
-                        .toList();
+                List<String> code = block(lines, i);
                 snippets.put(previous.replaceAll("<!-- snippet: (.*) -->", "$1"), String.join("\n", code));
             }
             previous = lines.get(i);
@@ -70,8 +96,14 @@ class SnippetsTest {
         return snippets;
     }
 
-    private static Map<String, String> compiled() throws IOException {
-        Map<String, String> snippets = new LinkedHashMap<>();
+    private static List<String> block(List<String> lines, int openingFence) {
+        return lines.subList(openingFence + 1, lines.size()).stream()
+                .takeWhile(line -> !line.equals("```"))
+                .toList();
+    }
+
+    private static Map<String, Snippet> compiled() throws IOException {
+        Map<String, Snippet> snippets = new LinkedHashMap<>();
         try (Stream<Path> sources = Files.walk(SOURCES)) {
             for (Path source :
                     sources.filter(p -> p.toString().endsWith(".java")).toList()) {
@@ -81,17 +113,29 @@ class SnippetsTest {
         return snippets;
     }
 
-    private static void collect(List<String> lines, Map<String, String> snippets) {
+    private static void collect(List<String> lines, Map<String, Snippet> snippets) {
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i).strip();
             if (line.startsWith("// snippet: ")) {
                 List<String> code = lines.subList(i + 1, lines.size()).stream()
                         .takeWhile(one -> !one.strip().equals("// end"))
                         .toList();
-                snippets.put(
-                        line.substring("// snippet: ".length()),
-                        String.join("\n", code).stripIndent());
+                String text = String.join("\n", code).stripIndent();
+                snippets.put(line.substring("// snippet: ".length()), new Snippet(text, importsUsed(lines, text)));
             }
         }
+    }
+
+    private static List<String> importsUsed(List<String> source, String snippet) {
+        String code = COMMENT_OR_STRING.matcher(snippet).replaceAll("");
+        return source.stream()
+                .filter(line -> line.startsWith("import "))
+                .filter(line -> {
+                    String simpleName = line.substring(line.lastIndexOf('.') + 1, line.length() - 1);
+                    return Pattern.compile("(?<![\\w.])" + simpleName + "\\b")
+                            .matcher(code)
+                            .find();
+                })
+                .toList();
     }
 }

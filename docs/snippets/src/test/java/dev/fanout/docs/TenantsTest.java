@@ -12,7 +12,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import dev.fanout.StreamSpec.Partitioner;
+import dev.fanout.StreamSpec;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -56,7 +56,8 @@ class TenantsTest {
             Map<String, Integer> order = Map.of("pumps", 7);
             // snippet: tenants
             Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                            "orders", s -> s.entities("order").partitions(16).partitioner(Partitioner.TENANT))
+                            "orders",
+                            s -> s.entities("order").partitions(16).partitioner(StreamSpec.Partitioner.TENANT))
                     .child("mail", c -> c.of("orders").projection(mail))
                     .build();
 
@@ -68,8 +69,8 @@ class TenantsTest {
                 assertThat(fanout.awaitApplied("mail", placed, Duration.ofSeconds(30)))
                         .isEqualTo(Applied.APPLIED);
                 Worker worker = new Worker();
-                long seen = 0;
                 // snippet: catch-up
+                long seen = 0; // the last sequence number that the worker has processed
                 List<Event> page = fanout.readTenant("orders", "acme", seen);
                 while (!page.isEmpty()) {
                     page.forEach(worker::take);

@@ -65,14 +65,14 @@ class TroubleTest {
         @Override
         public Outcome apply(Event event) {
             if (!event.type().startsWith("asset.")) {
-                return Outcome.unknown(event.type()); // a newer release, which is being rolled out, knows it
+                return Outcome.unknown(event.type()); // leave it to a newer release
             }
             Index.Answer answer = index.put(event);
             return switch (answer.status()) {
                 case 200 -> Outcome.applied();
-                case 429 -> Outcome.retry(answer.retryAfter()); // it wants to be left alone for a while
-                case 413 -> Outcome.park("too large for the index"); // it never will take this one
-                default -> throw new IllegalStateException("the index says " + answer); // tried again
+                case 429 -> Outcome.retry(answer.retryAfter()); // rate limited
+                case 413 -> Outcome.park("too large for the index"); // a retry cannot help
+                default -> throw new IllegalStateException("index returned " + answer); // retried
             };
         }
         // end
@@ -117,13 +117,13 @@ class TroubleTest {
                 assertThat(fanout.awaitApplied("search", larger, SOON)).isEqualTo(Applied.PARKED);
                 // snippet: parked
                 for (ParkedEntity parked : fanout.children().parked("search")) {
-                    report(parked.entity(), parked.waiting(), parked.cause()); // 1 event waits: too large for the index
+                    report(parked.entity(), parked.waiting(), parked.cause());
                 }
                 // end
                 index.largest = 1_000;
                 // snippet: requeue
-                fanout.children().discard("search", EntityRef.of("asset", "3")); // give this one up, which is counted
-                fanout.children().requeue("search"); // the cause is mended: all others again, in order
+                fanout.children().discard("search", EntityRef.of("asset", "3")); // drop its parked events
+                fanout.children().requeue("search"); // redeliver all other parked events, in order
                 // end
                 await().atMost(SOON).until(() -> fanout.awaitApplied("search", large, SOON) == Applied.APPLIED);
                 assertThat(said).containsExactly("2: 1 too large for the index", "3: 1 too large for the index");

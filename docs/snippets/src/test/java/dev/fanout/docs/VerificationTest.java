@@ -71,7 +71,7 @@ class VerificationTest {
             search.clear();
             // snippet: verify
             Children<Connection> children = fanout.children();
-            Optional<String> next = Optional.of(""); // or where another run ended
+            Optional<String> next = Optional.of(""); // or the position at which an earlier run stopped
             while (next.isPresent()) {
                 Verified part = children.verify("asset-search", inventory, next.get());
                 for (Verified.Mismatch mismatch : part.mismatches()) { // MISSING, STALE, EXCESS or AHEAD
