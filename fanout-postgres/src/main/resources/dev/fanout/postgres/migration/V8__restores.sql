@@ -249,4 +249,5 @@ $$;
 
 -- Explicit, because default privileges may withhold EXECUTE from the roles that exist already. Callers still need USAGE on the schema.
 grant execute on function ${schema}.origin, ${schema}.is_reloaded, ${schema}.adopt_copy, ${schema}.next_incarnation,
-    ${schema}.data_stamp, ${schema}.tenant_sequences, ${schema}.raise_sequences to public;
+    ${schema}.data_stamp, ${schema}.tenant_sequences, ${schema}.sequence_marks, ${schema}.sequence_next,
+    ${schema}.misnumbered_lanes, ${schema}.raise_sequences to public;
