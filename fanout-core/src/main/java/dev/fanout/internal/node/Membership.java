@@ -31,6 +31,7 @@ public final class Membership implements Worker {
     private Set<String> told = Set.of();
     private volatile long node = -1;
     private volatile long renewed;
+    private volatile long reused = -1;
     private volatile boolean withdrawn;
     private volatile Runnable joined = () -> {};
 
@@ -61,11 +62,12 @@ public final class Membership implements Worker {
     public Next step() {
         long begun = platform.nanoTime();
         Set<String> able = withdrawn ? Set.of() : children.get();
-        if (node >= 0 && leases.beat(node)) {
+        if (node >= 0 && node != reused && leases.beat(node)) {
             renewed = begun;
             tellIfChanged(able);
         } else {
             node = leases.join(name, settings.leaseLength(), able);
+            reused = -1;
             told = able;
             renewed = begun;
             joined.run();
@@ -114,7 +116,19 @@ public final class Membership implements Worker {
      */
     public boolean isSafe(long owner) {
         long length = settings.leaseLength().toNanos();
-        return owner == node && platform.nanoTime() - renewed < length - length / 5;
+        return owner == node && owner != reused && platform.nanoTime() - renewed < length - length / 5;
+    }
+
+    /**
+     * Gives up this node's number if it is stored under another name. A restore rolls the numbers back, so another process can
+     * join under this one's number. The next heartbeat then joins again.
+     *
+     * @param stored a node of a survey
+     */
+    void check(Leases.Node stored) {
+        if (stored.no() == node && !stored.name().equals(name)) {
+            reused = stored.no();
+        }
     }
 
     /** Says from the next beat on that this node can run no child, so that none is placed here any more. */

@@ -247,6 +247,7 @@ public final class Reconciler implements Worker, Ownership {
         long asked = platform.nanoTime();
         running.values().forEach(one -> one.lostBefore = one.lost);
         Survey survey = leases.survey();
+        survey.nodes().forEach(membership::check);
         liveness.saw(survey.nodes(), platform.nanoTime());
         List<Node> alive = survey.nodes().stream()
                 .filter(one -> liveness.isAlive(one.no(), asked))

@@ -117,6 +117,20 @@ class RestoredCachesTest {
     }
 
     @Test
+    void a_node_joins_again_if_another_process_got_its_number() {
+        Diary diary = new Diary();
+        try (Fanout<Connection> fanout = Engines.started(database.pool(4), diary)) {
+            diary.awaitLine("x", Engines.append(fanout, "x"));
+            database.execute("update fanout.node set name = 'joined after the restore'");
+
+            Awaitility.await()
+                    .atMost(Engines.PATIENCE)
+                    .until(() -> database.number("select max(id) from fanout.node") > 1);
+            diary.awaitLine("x", Engines.append(fanout, "x"));
+        }
+    }
+
+    @Test
     void a_stream_and_a_child_that_are_newer_than_the_backup_are_registered_again() {
         Fanout.builder(PostgresStore.of(database.pool(2))).stream("other", s -> s.entities("other"))
                 .build()
