@@ -5,6 +5,7 @@ import dev.fanout.Append;
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.Routes;
+import dev.fanout.internal.step.Aside;
 import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
@@ -12,7 +13,9 @@ import dev.fanout.spi.Store;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +40,8 @@ final class Layouts<T> {
     private volatile @Nullable Known known;
     private volatile @Nullable Routes routes;
     private volatile long routesAt;
+    private volatile long refreshedAt;
+    private final AtomicBoolean refreshing = new AtomicBoolean();
     private Set<String> deleted = Set.of();
 
     private record Known(Layout layout, long at) {}
@@ -51,6 +56,7 @@ final class Layouts<T> {
     void opened(Layout layout) {
         routes = Routes.of(parts.streams(), layout);
         routesAt = platform.nanoTime();
+        refreshedAt = routesAt;
         known = new Known(layout, routesAt);
     }
 
@@ -66,10 +72,11 @@ final class Layouts<T> {
         }
     }
 
-    /** Makes the next question and the next append read the layout again. */
+    /** Makes the next question read the layout again, and the next append refresh the routes. */
     void invalidate() {
         outdated();
         routesAt = platform.nanoTime() - NAMED - 1;
+        refreshedAt = routesAt;
     }
 
     /** The layout, empty before the store was opened. May ask the store. */
@@ -92,8 +99,8 @@ final class Layouts<T> {
     /**
      * Where events go, read through the application's transaction where the store is not open yet. A stream that is named may
      * have got a parent since, and takes no appends then: a node sees it within a second; a process that only appends asks
-     * now and then in the append's own transaction, since it has no other that it may use. The same read finds streams whose numbers
-     * a restore has changed.
+     * now and then in the append's own transaction, since it has no other that it may use. Appends by entity type trigger a read
+     * in the background instead, which finds streams whose numbers a restore has changed.
      */
     Routes routes(T tx, @Nullable LocalNode<T> node, List<Append> batch) {
         Routes last = routes;
@@ -103,10 +110,13 @@ final class Layouts<T> {
         if (node != null && !last.isOf(node.layout())) {
             last = anew(node.layout());
             routes = last;
-        } else if (node == null && isOld()) {
+        } else if (node == null && isOld() && namesStreams(batch)) {
             routesAt = platform.nanoTime();
-            last = again(tx, last, namesStreams(batch));
+            last = again(tx, last);
+            refreshedAt = routesAt;
             routes = last;
+        } else if (node == null) {
+            refreshIfDue();
         }
         return last;
     }
@@ -120,16 +130,33 @@ final class Layouts<T> {
     }
 
     /** Where they can't be read, the append itself says why, or goes where it would have gone. */
-    private Routes again(T tx, Routes last, boolean named) {
+    private Routes again(T tx, Routes last) {
         try {
-            Layout layout = through(tx);
-            // The transaction's snapshot may be older than a stream. Its events must not become history only.
-            boolean complete = parts.streams().stream()
-                    .allMatch(stream -> layout.stream(stream.name()).isPresent());
-            return named || complete ? anew(layout) : last;
+            return anew(through(tx));
         } catch (FanoutException unknown) {
             return last;
         }
+    }
+
+    /** Starts a read of the layout on another thread, at most once per interval. The append does not wait for it. */
+    private void refreshIfDue() {
+        long now = platform.nanoTime();
+        if (now - refreshedAt > NAMED && refreshing.compareAndSet(false, true)) {
+            refreshedAt = now;
+            CompletableFuture<Boolean> unused =
+                    Aside.begin(platform, this::refresh).whenComplete((done, failure) -> refreshing.set(false));
+        }
+    }
+
+    /** Keeps the routes while a declared stream is missing: after a restore, a node is about to register it again. */
+    private boolean refresh() {
+        Layout layout = store.leases().survey().layout();
+        boolean complete = parts.streams().stream()
+                .allMatch(stream -> layout.stream(stream.name()).isPresent());
+        if (complete) {
+            routes = anew(layout);
+        }
+        return complete;
     }
 
     private Routes anew(Layout layout) {
