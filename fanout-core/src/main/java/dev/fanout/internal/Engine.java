@@ -11,6 +11,7 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.Routes;
 import dev.fanout.internal.consumer.Consumers;
 import dev.fanout.internal.lag.Monitor;
+import dev.fanout.internal.lag.Starvation;
 import dev.fanout.internal.step.Activity;
 import dev.fanout.internal.step.Aside;
 import dev.fanout.internal.step.Backoff;
@@ -87,6 +88,7 @@ public final class Engine<T> {
         this.ears = new Ears(store);
         this.declaration = Declarations.declaration(parts, platform);
         FanoutListener listener = parts.listener();
+        Starvation starvation = new Starvation(store);
         this.monitor = new Monitor(
                 store.distances(),
                 roster::sees,
@@ -95,11 +97,12 @@ public final class Engine<T> {
                 parts.settings(),
                 platform,
                 listener,
-                parts.warnings());
+                parts.warnings(),
+                starvation);
         Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
         this.outages = new Outages(platform, backoff, listener);
         this.opening = new Activity(platform, new Opening(), outages);
-        this.consumers = new Consumers(store, parts.settings(), listener, outages);
+        this.consumers = new Consumers(store, parts, roster::declaresQueue, starvation, outages);
         ears.waits().tell(consumers::filled);
         openOrKeepTrying();
     }

@@ -51,6 +51,10 @@ public final class Roster<T> {
                 .isPresent();
     }
 
+    boolean declaresQueue(String child) {
+        return find(child).filter(spec -> spec.kind() == ChildSpec.Kind.QUEUE).isPresent();
+    }
+
     Set<String> names() {
         return Set.copyOf(all.stream().map(ChildSpec::name).toList());
     }

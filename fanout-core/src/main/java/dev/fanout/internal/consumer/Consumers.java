@@ -5,9 +5,12 @@ import dev.fanout.Consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
+import dev.fanout.internal.Parts;
+import dev.fanout.internal.lag.Starvation;
 import dev.fanout.internal.step.Activity;
 import dev.fanout.internal.step.Aside;
 import dev.fanout.internal.step.Outages;
+import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import java.time.Duration;
@@ -18,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 
 /** What of queues is worked off in this process: a desk for each queue, and the consumers that run. Safe for use by many threads. */
 public final class Consumers {
@@ -27,10 +31,14 @@ public final class Consumers {
     private final FanoutListener listener;
     private final Platform platform;
     private final Outages outages;
+    private final Starvation starvation;
+    private final Duration late;
+    private final WarningThrottle warnings;
+    private final Predicate<String> isQueue;
     private final Facts facts;
     private final Map<String, Desk> desks = new ConcurrentHashMap<>();
     private final List<Running> running = new CopyOnWriteArrayList<>();
-    private final List<DepthWatch> watches = new CopyOnWriteArrayList<>();
+    private final Map<String, DepthWatch> watches = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
     private volatile boolean open;
 
@@ -38,14 +46,20 @@ public final class Consumers {
      * Makes a process without consumers.
      *
      * @param store where the lines are
-     * @param settings the numbers
-     * @param listener hears how many items wait
+     * @param parts the settings, the limits and the listener
+     * @param isQueue whether this process declares a child as a queue
+     * @param starvation where a consumer reports that nothing succeeds
      * @param outages what becomes of failures
      */
-    public Consumers(Store<?> store, Settings settings, FanoutListener listener, Outages outages) {
+    public Consumers(
+            Store<?> store, Parts<?> parts, Predicate<String> isQueue, Starvation starvation, Outages outages) {
         this.store = store;
-        this.settings = settings;
-        this.listener = listener;
+        this.settings = parts.settings();
+        this.listener = parts.listener();
+        this.late = parts.lagLimits().late();
+        this.warnings = parts.warnings();
+        this.isQueue = isQueue;
+        this.starvation = starvation;
         this.platform = store.platform();
         this.outages = outages;
         this.facts = new Facts(store.claims());
@@ -62,13 +76,15 @@ public final class Consumers {
     }
 
     private Desk open(String queue) {
-        DepthWatch watch = new DepthWatch(queue, store, listener, outages);
-        watches.add(watch);
-        return new Desk(queue, store.claims(), settings, platform, facts, watch);
+        return new Desk(queue, store.claims(), settings, platform, facts, watch(queue));
+    }
+
+    private DepthWatch watch(String queue) {
+        return watches.computeIfAbsent(queue, name -> new DepthWatch(name, store, listener, outages, warnings));
     }
 
     /**
-     * Notes that a child has put something into lines, if it is a queue that this process uses.
+     * Notes that a child has put something into lines, if it is a queue.
      *
      * @param child its name
      */
@@ -76,6 +92,8 @@ public final class Consumers {
         Desk desk = desks.get(child);
         if (desk != null) {
             desk.filled();
+        } else if (isQueue.test(child)) {
+            watch(child).filled();
         }
     }
 
@@ -98,7 +116,7 @@ public final class Consumers {
      * @return the running consumer
      */
     public Consumer consume(String queue, ConsumerSpec spec) {
-        Running consumer = new Running(desk(queue), "consumer/" + queue + "/" + numbers.incrementAndGet(), spec);
+        Running consumer = new Running(queue, "consumer/" + queue + "/" + numbers.incrementAndGet(), spec);
         running.add(consumer);
         consumer.begin();
         return consumer;
@@ -125,7 +143,7 @@ public final class Consumers {
             inTime &= platform.await(end, Math.max(0, deadline - platform.nanoTime()));
         }
         running.forEach(Running::quit);
-        for (DepthWatch watch : watches) {
+        for (DepthWatch watch : watches.values()) {
             inTime &= platform.await(watch.stop(), Math.max(0, deadline - platform.nanoTime()));
         }
         return inTime;
@@ -139,9 +157,10 @@ public final class Consumers {
         private final Activity activity;
         private final Runnable signal = this::signal;
 
-        Running(Desk desk, String name, ConsumerSpec spec) {
-            this.desk = desk;
-            this.runner = new Runner(name, desk, spec, settings, platform, signal);
+        Running(String queue, String name, ConsumerSpec spec) {
+            this.desk = desk(queue);
+            StarvationReporter reporter = new StarvationReporter(queue, starvation, late, warnings, platform);
+            this.runner = new Runner(name, desk, spec, settings, platform, reporter, signal);
             this.activity = new Activity(platform, runner, outages);
         }
 

@@ -6,6 +6,7 @@ import dev.fanout.internal.step.Activity;
 import dev.fanout.internal.step.Next;
 import dev.fanout.internal.step.Outages;
 import dev.fanout.internal.step.SafeLogger;
+import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.Claims.Dead;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,7 @@ final class DepthWatch {
     private final Claims claims;
     private final Queues queues;
     private final FanoutListener listener;
+    private final WarningThrottle warnings;
     private final Activity activity;
     private final LinePages pages;
     private final Map<Long, Integer> told = new HashMap<>();
@@ -52,7 +55,8 @@ final class DepthWatch {
 
     private boolean idle = true;
 
-    DepthWatch(String queue, Store<?> store, FanoutListener listener, Outages outages) {
+    DepthWatch(String queue, Store<?> store, FanoutListener listener, Outages outages, WarningThrottle warnings) {
+        this.warnings = warnings;
         this.queue = queue;
         this.claims = store.claims();
         this.queues = store.queues();
@@ -83,6 +87,18 @@ final class DepthWatch {
     void filled() {
         pages.filled();
         wake();
+    }
+
+    /** Counts now, and returns the instances that have more items than a given number. */
+    List<Line> deeperThan(List<Line> lines, ToIntFunction<Line> items) {
+        if (lines.isEmpty()) {
+            return lines;
+        }
+        int limit = lines.stream().mapToInt(items).max().orElse(0) + 1;
+        Map<Long, Integer> depths = queues.depths(lines.stream().map(Line::no).toList(), limit);
+        return lines.stream()
+                .filter(line -> depths.getOrDefault(line.no(), 0) > items.applyAsInt(line))
+                .toList();
     }
 
     private void wake() {
@@ -148,7 +164,9 @@ final class DepthWatch {
         if (first == null) {
             mourned.remove(line.no());
         } else if (mourned.add(line.no())) {
-            LOG.warn(
+            warnings.warn(
+                    LOG,
+                    "queue=" + queue + " has an instance with dead items",
                     "queue={} instance={}/{} has dead items, which nobody is given any more: see dead(..) and requeue(..); the first"
                             + " failed with: {}",
                     queue,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
+import dev.fanout.ConsumerSpec;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
 import dev.fanout.Queue.Dead;
@@ -24,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -39,6 +41,8 @@ public final class Desk {
     /** For how many times the attempts that an item has an event is not blamed that can't be read while no other can be. */
     private static final int DOUBTED = 3;
 
+    private static final int PROBED_LINES = 100;
+
     private static final String UNREADABLE = "its event can't be read";
     private static final String GONE = "its event is not in the history any more";
 
@@ -49,6 +53,7 @@ public final class Desk {
     private final Backoff backoff;
     private final Facts facts;
     private final DepthWatch depths;
+    private final LinePages probed;
     private final Rota rota = new Rota();
     private final List<Runnable> waiting = new CopyOnWriteArrayList<>();
     /** The generation of {@link Facts} in which the lines of the rota were read. */
@@ -62,6 +67,7 @@ public final class Desk {
         this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.facts = facts;
         this.depths = depths;
+        this.probed = new LinePages(queue, claims, PROBED_LINES);
     }
 
     /**
@@ -180,7 +186,21 @@ public final class Desk {
                 .orElseGet(List::of);
     }
 
-    private List<Item> claim(Line line, int most, Duration lease) {
+    /** Returns those of the next page of a consumer's instances that have more items than a given number. */
+    List<Line> linesDeeperThan(ConsumerSpec spec, ToIntFunction<Line> items) {
+        List<Line> lines = spec.instance() == null || spec.tenant() == null
+                ? probed.next()
+                : claims.line(queue, spec.tenant(), spec.instance()).stream().toList();
+        return depths.deeperThan(lines, items);
+    }
+
+    /** Returns whether any of some instances has an item that is not dead. */
+    boolean hasItems(List<Line> lines) {
+        return !depths.deeperThan(lines, line -> 0).isEmpty();
+    }
+
+    /** Claims items of one instance. */
+    List<Item> claim(Line line, int most, Duration lease) {
         List<Long> number = List.of(line.no());
         List<Claim> got = claims.claimPlain(number, most, lease);
         if (got.isEmpty()) {

@@ -46,8 +46,8 @@ final class Hands {
     private long lastBegun;
     private boolean lastWasLong;
 
-    /** An item and what the handler said of it. */
-    record Handled(ClaimedItem item, Outcome outcome) {}
+    /** An item, what the handler said of it, and when the call began. */
+    record Handled(ClaimedItem item, Outcome outcome, long begun) {}
 
     private record Chain(long line, long entity) {}
 
@@ -110,10 +110,11 @@ final class Hands {
                 break;
             }
             ClaimedItem item = chain.get(i);
+            long begun = platform.nanoTime();
             Outcome outcome = stopped || !begins(item) ? Outcome.retry(Duration.ZERO) : handle(item);
             stopped |= !outcome.acknowledged();
             synchronized (this) {
-                handled.add(new Handled(item, outcome));
+                handled.add(new Handled(item, outcome, begun));
             }
         }
         done.run();
@@ -165,7 +166,7 @@ final class Hands {
     synchronized void giveBack() {
         Stream.concat(waiting.stream(), overtaking.stream())
                 .flatMap(List::stream)
-                .forEach(item -> handled.add(new Handled(item, Outcome.retry(Duration.ZERO))));
+                .forEach(item -> handled.add(new Handled(item, Outcome.retry(Duration.ZERO), lastBegun)));
         waiting.clear();
         overtaking.clear();
     }

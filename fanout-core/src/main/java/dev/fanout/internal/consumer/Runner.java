@@ -45,6 +45,8 @@ final class Runner implements Worker {
     private final Platform platform;
     private final Hands hands;
     private final Blame blame;
+    private final Probe probe;
+    private final StarvationReporter starvation;
     private final Duration poll;
     private final Backoff idle;
     private final Backoff trouble;
@@ -60,7 +62,14 @@ final class Runner implements Worker {
     private int badRounds;
     private long pausedUntil;
 
-    Runner(String name, Desk desk, ConsumerSpec spec, Settings settings, Platform platform, Runnable signal) {
+    Runner(
+            String name,
+            Desk desk,
+            ConsumerSpec spec,
+            Settings settings,
+            Platform platform,
+            StarvationReporter starvation,
+            Runnable signal) {
         this.name = name;
         this.desk = desk;
         this.spec = spec;
@@ -68,6 +77,8 @@ final class Runner implements Worker {
         this.inHand = new InHand(platform, spec.lease());
         this.hands = new Hands(platform, spec.handler(), spec.concurrency(), inHand::isOwn, signal);
         this.blame = new Blame(platform, settings);
+        this.probe = new Probe(desk, spec, blame, settings, platform, this::postpone);
+        this.starvation = starvation;
         this.poll = settings.pollInterval();
         this.idle = new Backoff(platform, Duration.ofMillis(10), poll);
         this.trouble = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
@@ -97,6 +108,10 @@ final class Runner implements Worker {
         settle();
         reached |= renew();
         if (stopping) {
+            starvation.ended();
+        }
+        starvation.update(() -> desk.hasItems(blame.undecidedLines()));
+        if (stopping) {
             if (inHand.isEmpty()) {
                 stopped.complete(true);
             }
@@ -115,15 +130,28 @@ final class Runner implements Worker {
 
     /** What looks like an outage may be that of one instance or tenant, which others should not have to wait for. */
     private Next claimSpared() {
-        if (spec.instance() != null || hands.isFull()) {
+        if (hands.isFull()) {
             return within(poll.toNanos());
         }
         long now = platform.nanoTime();
-        List<Item> items = desk.claimOutOfTurn(blame::isSpared, 1, spec.lease());
+        List<Item> items = spec.instance() == null ? desk.claimOutOfTurn(blame::isSpared, 1, spec.lease()) : List.of();
+        if (items.isEmpty()) {
+            items = probe.claim();
+        }
         items.forEach(item -> blame.tried(((ClaimedItem) item).line()));
         inHand.leased(items, now);
         hands.take(items, null);
-        return within(Math.min(poll.toNanos(), desk.searchesIn()));
+        long search = spec.instance() == null ? desk.searchesIn() : Long.MAX_VALUE;
+        return within(Math.min(poll.toNanos(), Math.min(search, probe.dueIn())));
+    }
+
+    /** Gives back an item that a probe claimed and has no use for. */
+    private void postpone(ClaimedItem item) {
+        long now = platform.nanoTime();
+        blame.postponed(item);
+        inHand.leased(List.of(item), now);
+        unsettled.add(new Handled(item, Outcome.retry(trouble.pause(item.attempt())), now));
+        settle();
     }
 
     /** What is in hand may take a second, which other tenants should not have to wait. Nor should it take much longer for their sake. */
@@ -140,6 +168,13 @@ final class Runner implements Worker {
 
     private Next claim() {
         long now = platform.nanoTime();
+        // Retries come first, so poison items that are slow to fail could occupy the consumer without any pause.
+        List<Item> untried = blame.isOutage() ? List.of() : probe.claim();
+        if (!untried.isEmpty()) {
+            inHand.leased(untried, now);
+            hands.take(untried, null);
+            return Next.NOW;
+        }
         adjust(now - claimedAt);
         int most = Math.max(1, hands.room(reach));
         List<Item> items = spec.instance() == null || spec.tenant() == null
@@ -170,7 +205,8 @@ final class Runner implements Worker {
 
     /** After so many nanoseconds, or when a lease has to be renewed, or something to be given back. */
     private Next within(long nanos) {
-        long next = Math.max(1, Math.min(nanos, Math.min(inHand.renewsIn(), hands.stallsIn())));
+        long next = Math.max(
+                1, Math.min(Math.min(nanos, starvation.dueIn()), Math.min(inHand.renewsIn(), hands.stallsIn())));
         return next == Long.MAX_VALUE ? Next.ON_SIGNAL : Next.after(Duration.ofNanos(next));
     }
 
@@ -181,7 +217,9 @@ final class Runner implements Worker {
                 .toList();
         if (!done.isEmpty()) {
             desk.acknowledge(done);
-            blame.succeeded();
+            unsettled.stream().filter(one -> one.outcome().acknowledged()).forEach(blame::succeeded);
+            probe.succeeded();
+            starvation.ended();
             pausedUntil = platform.nanoTime();
             badRounds = 0;
             settled(done);
@@ -238,7 +276,12 @@ final class Runner implements Worker {
         if (one.outcome() instanceof Outcome.Failed failed && Cause.isUnreadable(failed.cause())) {
             return new Fate(Fate.Kind.DEAD, Duration.ZERO, cause);
         }
-        return blame.failed(one.item())
+        boolean counts = blame.failed(one.item(), one.outcome());
+        probe.failed(one.item());
+        if (blame.isOutage()) {
+            starvation.failed(cause);
+        }
+        return counts
                 ? new Fate(Fate.Kind.FAILED, Duration.ZERO, cause)
                 : new Fate(Fate.Kind.LATER, trouble.pause(one.item().attempt()), cause);
     }

@@ -21,6 +21,7 @@ import dev.fanout.spi.Distances.Reading;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -60,6 +61,7 @@ public final class Monitor implements Worker {
     private final long silent;
     private final Failures failures;
     private final HostWatch hosts;
+    private final Starvation starvation;
     private final Duration leaseLength;
     private final Map<String, Trend> trends = new HashMap<>();
     private final Map<Integer, Long> signs = new HashMap<>();
@@ -80,6 +82,7 @@ public final class Monitor implements Worker {
      * @param platform the clock
      * @param listener who hears of changes
      * @param warnings the throttle whose summaries the monitor flushes
+     * @param starvation the reports of starved consumers
      */
     public Monitor(
             Distances distances,
@@ -89,7 +92,9 @@ public final class Monitor implements Worker {
             Settings settings,
             Platform platform,
             FanoutListener listener,
-            WarningThrottle warnings) {
+            WarningThrottle warnings,
+            Starvation starvation) {
+        this.starvation = starvation;
         this.failures = new Failures(warnings);
         this.leaseLength = settings.leaseLength();
         this.hosts = new HostWatch(leaseLength);
@@ -139,6 +144,7 @@ public final class Monitor implements Worker {
             failures.stored(news);
         }
         Status status = read();
+        starvation.clearExpired(platform.nanoTime());
         Map<String, Lag> lags = lags(status.lanes(), status.children());
         tellOver(lags.keySet());
         Map<String, Lag> stuck = new TreeMap<>();
@@ -196,18 +202,19 @@ public final class Monitor implements Worker {
     private synchronized Status judge(Reading reading) {
         // not from before the reading: of two that ask at once, either may be answered first
         long now = platform.nanoTime();
-        Set<String> unowned = hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now);
+        Set<String> stuck = new HashSet<>(hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now));
+        stuck.addAll(starvation.starved(reading.places(), now));
         Status status = new Status(
                 reading.lanes().stream().map(lane -> judge(lane, now)).toList(),
                 reading.places().stream()
                         .filter(known)
-                        .map(place -> judge(place, unowned, now))
+                        .map(place -> judge(place, stuck, now))
                         .toList(),
                 reading.historyFrom(),
                 deafness.judge(now),
                 reading.places().stream()
                         .filter(known.negate())
-                        .map(place -> judge(place, unowned, now))
+                        .map(place -> judge(place, stuck, now))
                         .toList());
         Set<String> there = lags(status.lanes(), status.allChildren()).keySet();
         trends.keySet().retainAll(there);
@@ -239,7 +246,7 @@ public final class Monitor implements Worker {
         return now - signs.computeIfAbsent(lane.lane(), first -> now) < silent;
     }
 
-    private Status.Child judge(Place place, Set<String> unowned, long now) {
+    private Status.Child judge(Place place, Set<String> stuck, long now) {
         Lag lag = lag(place, now);
         Counts counts = place.cursor().counts();
         return new Status.Child(
@@ -255,7 +262,7 @@ public final class Monitor implements Worker {
                 counts.discarded(),
                 counts.lost(),
                 place.needsRebuild(),
-                unowned.contains(place.child()) ? new Lag(lag.events(), lag.age(), State.STUCK) : lag,
+                stuck.contains(place.child()) ? new Lag(lag.events(), lag.age(), State.STUCK) : lag,
                 place.apply(),
                 place.failure(),
                 place.drill());
