@@ -42,6 +42,8 @@ class UpgradeScriptTest {
             select concat_ws(' ', role, 'execute', proname)
               from pg_proc, unnest(array['reader', 'appender', 'runner']) role
              where pronamespace = '%1$s'::regnamespace and has_function_privilege('%1$s_' || role, oid, 'execute')
+               -- only raise_sequences calls these, with the owner's privileges
+               and proname not in ('sequence_marks', 'sequence_next', 'misnumbered_lanes')
             """;
 
     private final TestDatabase database;
