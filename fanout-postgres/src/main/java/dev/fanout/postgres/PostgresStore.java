@@ -173,7 +173,8 @@ public final class PostgresStore implements Store<Connection> {
      * for those that also run relay and projections.
      *
      * <p>The roles are named {@code <schema>_reader}, {@code <schema>_appender} and {@code <schema>_runner}. Roles belong to
-     * the whole cluster, so the script fails if another database already uses them; use {@link #script(String, String)} there.
+     * the whole cluster, so two databases that run this script share them, and their members have access to both. The script
+     * warns in that case. Prefer {@link #script(String, String)}, with one prefix for each database.
      *
      * @param schema the schema's name
      * @return SQL for psql, to be run in one transaction

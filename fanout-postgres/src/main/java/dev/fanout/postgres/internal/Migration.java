@@ -20,7 +20,7 @@ record Migration(String version, String script, int checksum) {
     private static final String FOLDER = "migration/";
 
     /** The migration whose definition of {@code timeline()} works on every server. */
-    private static final String TIMELINE_FALLBACK = "V12__timeline_fallback.sql";
+    private static final String TIMELINE_FALLBACK = "V10__timeline_fallback.sql";
 
     /** V1's definition, which V1 calls at once and which fails where the server refuses the WAL functions. */
     private static final Pattern FIRST_TIMELINE =
@@ -35,13 +35,8 @@ record Migration(String version, String script, int checksum) {
         "V5__views.sql",
         "V6__tenants.sql",
         "V7__rollup.sql",
-        // V8
         "V8__restores.sql",
-        // V9
         "V9__stable_plans.sql",
-        // V10
-        // V11
-        // V12
         TIMELINE_FALLBACK,
     };
 

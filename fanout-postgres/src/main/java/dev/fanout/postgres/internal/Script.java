@@ -25,12 +25,12 @@ public final class Script {
     }
 
     /**
-     * Returns the install script with roles named after the schema. It fails if another database uses those roles.
+     * Returns the install script with roles named after the schema. It warns if another database uses those roles.
      *
      * @return SQL for psql, to be run in one transaction
      */
     public String text() {
-        return install(schema.value(), "exception");
+        return install(schema.value());
     }
 
     /**
@@ -45,7 +45,7 @@ public final class Script {
             throw new IllegalArgumentException("invalid role prefix '" + rolePrefix
                     + "': use 1 to 54 lower-case letters, digits or '_', and don't start with a digit or 'pg_'");
         }
-        return install(rolePrefix, "warning");
+        return install(rolePrefix);
     }
 
     /**
@@ -80,8 +80,8 @@ public final class Script {
         return statements.text("script/history.sql");
     }
 
-    private String install(String rolePrefix, String severityOfSharedRoles) {
-        return (statements.text("script/head.sql").replace("${severity}", severityOfSharedRoles)
+    private String install(String rolePrefix) {
+        return (statements.text("script/head.sql")
                         + historyTable()
                         + migrations(0, all.size())
                         + statements.text("script/grants.sql"))

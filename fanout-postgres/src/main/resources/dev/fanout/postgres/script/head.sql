@@ -15,7 +15,7 @@ begin
      where r.rolname in ('${roles}_reader', '${roles}_appender', '${roles}_runner')
        and d.datname <> pg_catalog.current_database();
     if others is not null then
-        raise ${severity} 'the roles ${roles}_reader, ${roles}_appender and ${roles}_runner are in use in database %: their members would have access to the events of both databases', others
+        raise warning 'the roles ${roles}_reader, ${roles}_appender and ${roles}_runner are in use in database %: their members would have access to the events of both databases', others
             using hint = 'Give this database its own roles: generate the script with PostgresStore.script("${name}", rolePrefix).';
     end if;
 end

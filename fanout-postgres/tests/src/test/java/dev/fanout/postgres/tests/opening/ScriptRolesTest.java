@@ -3,7 +3,6 @@ package dev.fanout.postgres.tests.opening;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
@@ -14,6 +13,7 @@ import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.postgresql.util.PSQLWarning;
 
 /** The install script in two databases of one cluster. */
 @FanoutTest
@@ -36,13 +36,6 @@ class ScriptRolesTest {
     }
 
     @Test
-    void the_default_roles_are_not_shared_with_a_second_database() {
-        assertThatThrownBy(() -> second.execute(PostgresStore.script("twice")))
-                .hasStackTraceContaining("in use in database " + first.name())
-                .hasStackTraceContaining("PostgresStore.script(\"twice\", rolePrefix)");
-    }
-
-    @Test
     void a_prefix_keeps_each_runner_in_its_own_database() {
         second.execute(PostgresStore.script("twice", "other"));
 
@@ -53,12 +46,16 @@ class ScriptRolesTest {
     }
 
     @Test
-    void roles_that_the_caller_names_are_shared_with_a_warning() throws SQLException {
+    void the_default_roles_are_shared_with_a_warning_that_names_the_remedy() throws SQLException {
         try (Connection connection = second.connect();
                 Statement statement = connection.createStatement()) {
-            statement.execute(PostgresStore.script("twice", "twice"));
+            statement.execute(PostgresStore.script("twice"));
 
             assertThat(statement.getWarnings().getMessage()).contains("in use in database " + first.name());
+            assertThat(((PSQLWarning) statement.getWarnings())
+                            .getServerErrorMessage()
+                            .getHint())
+                    .contains("script(\"twice\", rolePrefix)");
         }
     }
 
