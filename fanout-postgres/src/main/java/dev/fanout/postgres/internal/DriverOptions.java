@@ -40,7 +40,7 @@ final class DriverOptions {
      *
      * <p>With {@code preferQueryMode=simple}, the driver sends each as a query of its own. With {@code stringtype=unspecified},
      * it asks the server to describe them, and from then on sends a Sync before each one whose rows
-     * have no size limit. Either way a write would commit before the lease check that follows it.
+     * have no size limit. Either way, local settings and locks would end before the statements that rely on them.
      */
     boolean sendsChainsAtomically() {
         return driver != null && driver.getPreferQueryMode() != PreferQueryMode.SIMPLE && driver.getStringVarcharFlag();

@@ -14,6 +14,9 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.StartRefusedException;
+import dev.fanout.postgres.internal.SchemaName;
+import dev.fanout.postgres.internal.Sessions;
+import dev.fanout.postgres.internal.Statements;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.Shop;
@@ -24,6 +27,8 @@ import dev.fanout.spi.Outbox;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -115,6 +120,32 @@ class ConnectionOptionsTest {
                 assertThatThrownBy(() -> shop.store().outbox().publish(stale)).isInstanceOf(FencedException.class);
             }
             assertThat(database.number("select count(*) from fanout.log")).isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"preferQueryMode=simple", "stringtype=unspecified", "prepareThreshold=-1"})
+    void chained_statements_share_a_transaction_with(String options) {
+        try (HikariDataSource pool = pool(database.name(), options)) {
+            Sessions sessions = new Sessions(pool, new Statements(new SchemaName("fanout")), () -> Engines.PATIENCE);
+            for (int i = 0; i < ROUNDS; i++) {
+                String seen = sessions.autocommit("reading a local setting", ConnectionOptionsTest::setAndRead);
+                assertThat(seen).as("execution %d", i).isEqualTo("set");
+            }
+        }
+    }
+
+    private static String setAndRead(Connection connection) throws SQLException {
+        try (PreparedStatement statement =
+                connection.prepareStatement("select set_config('test.mark', ?, true); select current_setting(?)")) {
+            statement.setString(1, "set");
+            statement.setString(2, "test.mark");
+            statement.execute();
+            statement.getMoreResults();
+            try (ResultSet row = statement.getResultSet()) {
+                row.next();
+                return row.getString(1);
+            }
         }
     }
 
