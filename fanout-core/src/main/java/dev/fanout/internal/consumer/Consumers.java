@@ -155,17 +155,25 @@ public final class Consumers {
         private final Desk desk;
         private final Runner runner;
         private final Activity activity;
+        private final Activity renewal;
         private final Runnable signal = this::signal;
 
         Running(String queue, String name, ConsumerSpec spec) {
             this.desk = desk(queue);
             StarvationReporter reporter = new StarvationReporter(queue, starvation, late, warnings, platform);
-            this.runner = new Runner(name, desk, spec, settings, platform, reporter, signal);
+            InHand inHand = new InHand(platform, spec.lease(), this::signalRenewal);
+            this.renewal = new Activity(
+                    platform, new LeaseRenewer(name + "/leases", desk, inHand, spec.lease(), platform), outages);
+            this.runner = new Runner(name, desk, spec, settings, platform, reporter, inHand, signal);
             this.activity = new Activity(platform, runner, outages);
         }
 
         private void signal() {
             activity.signal();
+        }
+
+        private void signalRenewal() {
+            renewal.signal();
         }
 
         void begin() {
@@ -183,7 +191,7 @@ public final class Consumers {
 
         void quit() {
             desk.forget(signal);
-            CompletableFuture<Void> unused = activity.stop();
+            CompletableFuture<Void> unused = CompletableFuture.allOf(activity.stop(), renewal.stop());
         }
 
         @Override

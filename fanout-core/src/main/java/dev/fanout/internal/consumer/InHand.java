@@ -15,22 +15,34 @@ final class InHand {
 
     private final Platform platform;
     private final long lease;
+    private final Runnable onLeased;
     private final IdentityHashMap<Item, Term> terms = new IdentityHashMap<>();
 
     /** Counted from before the store was asked, so that it is over here first. */
     private record Term(long since, boolean isLost) {}
 
-    InHand(Platform platform, Duration lease) {
+    InHand(Platform platform, Duration lease, Runnable onLeased) {
         this.platform = platform;
         this.lease = lease.toNanos();
+        this.onLeased = onLeased;
     }
 
-    synchronized void leased(List<Item> items, long asked) {
-        items.forEach(item -> terms.put(item, new Term(asked, false)));
+    void leased(List<Item> items, long asked) {
+        synchronized (this) {
+            items.forEach(item -> terms.put(item, new Term(asked, false)));
+        }
+        if (!items.isEmpty()) {
+            onLeased.run();
+        }
+    }
+
+    /** Ignores items that were settled while the renewal ran, as {@link #lost} does. */
+    synchronized void renewed(List<Item> items, long asked) {
+        items.forEach(item -> terms.replace(item, new Term(asked, false)));
     }
 
     synchronized void lost(List<Item> items) {
-        items.forEach(item -> terms.put(item, new Term(0, true)));
+        items.forEach(item -> terms.replace(item, new Term(0, true)));
     }
 
     synchronized void settled(List<ClaimedItem> items) {

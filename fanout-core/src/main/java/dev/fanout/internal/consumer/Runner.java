@@ -4,7 +4,6 @@ package dev.fanout.internal.consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.Item;
-import dev.fanout.Queue.Settled;
 import dev.fanout.Settings;
 import dev.fanout.internal.consumer.Hands.Handled;
 import dev.fanout.internal.step.Backoff;
@@ -23,7 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One consumer: settles what was handled, keeps the leases of what is being handled, and claims more when its hands are free.
+ * One consumer: settles what was handled, and claims more when its hands are free.
  *
  * <p>States: running → stopping (claims nothing, has given back what was not begun) → stopped (nothing is in hand). It holds no thread
  * while it waits, and no connection while items are handled. What could not be settled, because the database is away, is settled by a
@@ -69,12 +68,13 @@ final class Runner implements Worker {
             Settings settings,
             Platform platform,
             StarvationReporter starvation,
+            InHand inHand,
             Runnable signal) {
         this.name = name;
         this.desk = desk;
         this.spec = spec;
         this.platform = platform;
-        this.inHand = new InHand(platform, spec.lease());
+        this.inHand = inHand;
         this.hands = new Hands(platform, spec.handler(), spec.concurrency(), inHand::isOwn, signal);
         this.blame = new Blame(platform, settings);
         this.probe = new Probe(desk, spec, blame, settings, platform, this::postpone);
@@ -106,7 +106,6 @@ final class Runner implements Worker {
         unsettled.addAll(hands.handled());
         boolean reached = !unsettled.isEmpty();
         settle();
-        reached |= renew();
         if (stopping) {
             starvation.ended();
         }
@@ -203,10 +202,9 @@ final class Runner implements Worker {
         }
     }
 
-    /** After so many nanoseconds, or when a lease has to be renewed, or something to be given back. */
+    /** After so many nanoseconds, or when something has to be given back. */
     private Next within(long nanos) {
-        long next = Math.max(
-                1, Math.min(Math.min(nanos, starvation.dueIn()), Math.min(inHand.renewsIn(), hands.stallsIn())));
+        long next = Math.max(1, Math.min(Math.min(nanos, starvation.dueIn()), hands.stallsIn()));
         return next == Long.MAX_VALUE ? Next.ON_SIGNAL : Next.after(Duration.ofNanos(next));
     }
 
@@ -284,17 +282,5 @@ final class Runner implements Worker {
         return counts
                 ? new Fate(Fate.Kind.FAILED, Duration.ZERO, cause)
                 : new Fate(Fate.Kind.LATER, trouble.pause(one.item().attempt()), cause);
-    }
-
-    /** Keeps what is being handled for longer; returns whether it had to. */
-    private boolean renew() {
-        long now = platform.nanoTime();
-        List<Item> due = inHand.toRenew();
-        if (!due.isEmpty()) {
-            Settled renewed = desk.extend(due, spec.lease());
-            inHand.leased(renewed.done(), now);
-            inHand.lost(renewed.lost());
-        }
-        return !due.isEmpty();
     }
 }
