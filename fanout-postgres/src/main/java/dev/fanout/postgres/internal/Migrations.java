@@ -156,8 +156,17 @@ final class Migrations {
         if (fresh) {
             applyDirectly(server, wanted, 1);
         }
-        if (!migrateWithFlyway()) {
+        if (isBehindPooler() || !migrateWithFlyway()) {
             applyDirectly(server, wanted, wanted.size());
+        }
+    }
+
+    /** Flyway sets the role and the search path for the session, which would leave them on a pooler's shared sessions. */
+    private boolean isBehindPooler() {
+        try (Connection connection = new MigrationConnections(database).getConnection()) {
+            return Poolers.isProxied(connection);
+        } catch (SQLException e) {
+            throw SqlFailures.of("migrating schema " + schema(), e);
         }
     }
 
