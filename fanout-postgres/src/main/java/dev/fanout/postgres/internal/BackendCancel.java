@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal;
 
-import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.QueryExecutor;
@@ -26,9 +23,6 @@ final class BackendCancel {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackendCancel.class);
 
-    /** Bounds the search through a chain of causes, which may be cyclic. */
-    private static final int MAX_CAUSES = 20;
-
     private final @Nullable QueryExecutor executor;
 
     /** Must be created while the connection is open, because a closed connection cannot be unwrapped. */
@@ -47,14 +41,7 @@ final class BackendCancel {
         }
     }
 
-    /** Sends a cancel request if the failure is a network timeout that closed this connection. Does not block. */
-    void ifTimedOut(Throwable failure) {
-        if (isTimeout(failure)) {
-            ifClosed();
-        }
-    }
-
-    /** Sends a cancel request if the connection is closed. For application code, which may hide the timeout. Does not block. */
+    /** Sends a cancel request if the driver has closed the connection after a timeout or an I/O error. Does not block. */
     void ifClosed() {
         QueryExecutor target = executor;
         if (target != null && target.isClosed()) {
@@ -63,12 +50,6 @@ final class BackendCancel {
             sender.setDaemon(true);
             sender.start();
         }
-    }
-
-    private static boolean isTimeout(Throwable failure) {
-        return Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
-                .limit(MAX_CAUSES)
-                .anyMatch(SocketTimeoutException.class::isInstance);
     }
 
     private static void send(QueryExecutor target) {

@@ -84,7 +84,7 @@ final class DedicatedConnection implements AutoCloseable {
         try {
             return step.on(connection);
         } catch (SQLException | RuntimeException e) {
-            cancel.ifTimedOut(e);
+            cancel.ifClosed();
             discard();
             throw e;
         }

@@ -110,6 +110,7 @@ public final class Sessions {
         try (Connection connection = source.borrow()) {
             Standby.refuse(connection);
             AnswerLimit limit = new AnswerLimit(connection, longest);
+            BackendCancel cancel = new BackendCancel(connection);
             boolean before = connection.getAutoCommit();
             limit.set();
             try {
@@ -120,6 +121,7 @@ public final class Sessions {
             } finally {
                 restore(connection, before);
                 limit.lift();
+                cancel.ifClosed();
             }
         } catch (SQLException e) {
             throw SqlFailures.of(what, e);
@@ -151,7 +153,10 @@ public final class Sessions {
     public <R, X extends Exception> R transaction(String what, Step<R, X> step) throws X {
         return this.<R, X>shared(what, (connection, limit) -> {
             limit.set();
-            return step.on(PlannerSettings.on(connection));
+            R result = step.on(PlannerSettings.on(connection));
+            // Committed here, as part of the step, so that a commit that times out is cancelled too.
+            connection.commit();
+            return result;
         });
     }
 
@@ -176,7 +181,9 @@ public final class Sessions {
             boolean before = connection.getAutoCommit();
             connection.setAutoCommit(false);
             try {
-                R result = step.on(connection, limit);
+                // The commit is never cancelled: that would expose the application's data before a synchronous standby
+                // has it.
+                R result = cancelledIfAbandoned(connection, limit, step);
                 connection.commit();
                 return result;
             } catch (Throwable e) {
@@ -189,6 +196,16 @@ public final class Sessions {
             }
         } catch (SQLException e) {
             throw SqlFailures.of(what, e);
+        }
+    }
+
+    private static <R, X extends Exception> R cancelledIfAbandoned(
+            Connection connection, AnswerLimit limit, SharedStep<R, X> step) throws SQLException, X {
+        BackendCancel cancel = new BackendCancel(connection);
+        try {
+            return step.on(connection, limit);
+        } finally {
+            cancel.ifClosed();
         }
     }
 
