@@ -430,6 +430,8 @@
             <failOnError>true</failOnError>
             <failOnWarnings>true</failOnWarnings>
             <quiet>true</quiet>
+            <!-- the module descriptors are added to the jars only; the sources are on the class path -->
+            <legacyMode>true</legacyMode>
             <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
             <notimestamp>true</notimestamp>
             <!-- an offline build stays possible -->
