@@ -28,17 +28,18 @@ import java.util.Optional;
  * fanout.start();          // runs relay and cursors; a process that only appends never calls it
  * }</pre>
  *
- * <p>The promise:
+ * <p>Guarantees:
  *
- * <blockquote>
- * An event is delivered to every child of its stream if and only if its transaction committed. Effects written in the
- * delivery's own PostgreSQL transaction happen exactly once. Other effects happen at least once, and a repeat always
- * has a recorded cause: a failed attempt, a crash, a lost lease, a lost connection. Events of one entity are applied
- * in version order, which is the order their transactions committed. (A foreign store that compares versions itself
- * keeps that order even against a write that was delayed out of our sight; one that does not, can't.) The distance
- * between the primary and every derived store is at all times a number you can query, and it is bounded by what you
- * alert on. Durability is your PostgreSQL's.
- * </blockquote>
+ * <ul>
+ *   <li>An event exists if and only if its transaction committed, and is as durable as that commit.
+ *   <li>A child receives every event published to its stream after its starting position, unless a filter or {@code
+ *       latestOnly()} excludes it, you discard it, or retention removes it first. fanout counts each such event.
+ *   <li>Effects written in the delivery's own PostgreSQL transaction happen exactly once. Other effects happen at least
+ *       once.
+ *   <li>A child receives the events of one entity in commit order. An external store that compares versions also
+ *       rejects a late write from a paused node.
+ *   <li>A slow or failing child falls behind alone, and you can query its lag at any time.
+ * </ul>
  *
  * <p>Safe for use by many threads.
  *

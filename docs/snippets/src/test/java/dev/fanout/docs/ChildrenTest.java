@@ -65,7 +65,6 @@ class ChildrenTest {
             Projection reminders = telling("reminders");
             Projection classes = telling("classes");
             Projection audit = telling("audit");
-            // snippet: children
             Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
                             "assets", s -> s.entities("asset").partitions(4))
                     .stream("audit", s -> s.partitions(16))
@@ -79,7 +78,6 @@ class ChildrenTest {
                     .child("to-audit", c -> c.of("assets").stream("audit"))
                     .child("audit", c -> c.of("audit").projection(audit))
                     .build();
-            // end
             try (fanout) {
                 fanout.start();
                 Appended one = append(fanout, "1", "class");
@@ -88,13 +86,11 @@ class ChildrenTest {
                     assertThat(fanout.awaitApplied(child, one, SOON)).isEqualTo(Applied.APPLIED);
                 }
                 assertThat(fanout.awaitApplied("search", two, SOON)).isEqualTo(Applied.PARKED);
-                // snippet: come-and-go
                 fanout.children().pause("reminders"); // stands still until resume
                 fanout.children().detach("classes"); // gone until attach
                 for (ParkedEntity parked : fanout.children().parked("search")) {
                     fanout.children().requeue("search", parked.entity()); // parked.cause() says what to mend first
                 }
-                // end
                 assertThat(fanout.children().list())
                         .extracting(Child::name, Child::state)
                         .contains(tuple("reminders", State.PAUSED), tuple("classes", State.DETACHED));

@@ -44,13 +44,15 @@ class DocumentsTest {
     }
 
     @Test
-    void the_promise_has_the_same_words_in_the_readme_and_in_the_api() throws IOException {
-        String promise = Files.readAllLines(ROOT.resolve("README.md")).stream()
-                .filter(line -> line.startsWith("> "))
-                .findFirst()
-                .orElseThrow()
-                .substring(2);
+    void the_readme_and_the_api_state_the_same_guarantees() throws IOException {
+        List<String> readme = Files.readAllLines(ROOT.resolve("README.md")).stream()
+                .dropWhile(line -> !line.equals("## Guarantees"))
+                .skip(1)
+                .takeWhile(line -> !line.startsWith("## "))
+                .filter(line -> line.startsWith("- "))
+                .map(line -> "<li>" + line.substring(2).replaceAll("`([^`]*)`", "{@code $1}"))
+                .toList();
         String api = Files.readString(ROOT.resolve("fanout-core/src/main/java/dev/fanout/Fanout.java"));
-        assertThat(api.replaceAll("\\s+\\* ", " ")).contains("<blockquote> " + promise + " </blockquote>");
+        assertThat(api.replaceAll("\\s+\\* +", " ")).contains("<ul> " + String.join(" ", readme) + " </ul>");
     }
 }

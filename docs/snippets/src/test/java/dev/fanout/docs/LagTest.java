@@ -39,16 +39,17 @@ class LagTest {
     @Test
     void who_is_behind_is_told() throws Exception {
         Projection search = event -> Outcome.failed(new IllegalStateException("the index is down"));
+        LagLimits limits = LagLimits.defaults().late(Duration.ofSeconds(1)).stuck(Duration.ofSeconds(2));
         try (HikariDataSource dataSource = database.pool(4)) {
             // snippet: lag-listener
             Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
                             "assets", s -> s.entities("asset"))
                     .child("search", c -> c.of("assets").projection(search))
-                    .lagLimits(LagLimits.defaults().late(Duration.ofSeconds(1)).stuck(Duration.ofSeconds(2)))
+                    .lagLimits(limits)
                     .listener(new FanoutListener() {
                         @Override
                         public void lagChanged(String resource, Status.Lag lag) {
-                            alarms.put(resource, lag.state()); // "child/search/0" is STUCK
+                            alarms.put(resource, lag.state()); // such as "child/search/0", STUCK
                         }
                     })
                     .build();
@@ -60,8 +61,8 @@ class LagTest {
                 await().atMost(Duration.ofMinutes(1)).until(() -> alarms.get("child/search/0") == Status.State.STUCK);
                 // snippet: lag-status
                 Status status = fanout.status();
-                if (!status.isHealthy()) { // something is stuck, or a lane has no relay that looks
-                    status.children().stream()
+                if (!status.isHealthy()) {
+                    status.allChildren().stream()
                             .filter(child -> child.lag().state() == Status.State.STUCK)
                             .forEach(child -> report(child.child(), child.lag(), child.failure()));
                 }

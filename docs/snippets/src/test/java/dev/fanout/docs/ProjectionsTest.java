@@ -150,13 +150,15 @@ class ProjectionsTest {
 
     @Test
     void code_that_appends_is_tested_without_a_database() {
+        // snippet: test-recorder
         AppendRecorder<Connection> recorder = AppendRecorder.create();
         Fanout<Connection> fanout = Fanout.builder(recorder).stream("assets", s -> s.entities("asset"))
                 .build();
 
-        fanout.append(null, Append.to("asset", "42").event("asset.renamed", "pump-7")); // your code, with any handle
+        fanout.append(null, Append.to("asset", "42").event("asset.renamed", "pump-7")); // no connection needed
 
         assertThat(recorder.events()).extracting(Event::type).containsExactly("asset.renamed");
         fanout.close();
+        // end
     }
 }

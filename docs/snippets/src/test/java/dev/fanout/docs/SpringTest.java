@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The README's snippet for Spring. */
+/** Appends through {@link SpringAppender}, as the README describes. */
 @FanoutTest
 class SpringTest {
 
@@ -28,13 +28,11 @@ class SpringTest {
         try (Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
                         "assets", s -> s.entities("asset"))
                 .build()) {
-            // snippet: spring
             SpringAppender appender = SpringAppender.of(fanout, dataSource, transactionManager); // once, as a bean
             TransactionTemplate transaction = new TransactionTemplate(transactionManager); // or @Transactional
 
             Append renamed = Append.to("asset", "42").event("asset.renamed", new Renamed("pump-7"));
             transaction.executeWithoutResult(status -> appender.append(renamed));
-            // end
         }
         assertThat(database.column("select id from fanout.entity")).containsExactly("42");
     }

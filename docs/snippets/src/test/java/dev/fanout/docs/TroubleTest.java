@@ -8,7 +8,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.Applied;
-import dev.fanout.Children.Child;
+import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
@@ -89,7 +89,6 @@ class TroubleTest {
             Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
                             "assets", s -> s.entities("asset"))
                     .child("search", c -> c.of("assets").selfGated(new Search()))
-                    // snippet: ownership-listener
                     .listener(new FanoutListener() {
                         @Override
                         public void leaseLost(String resource) {
@@ -106,7 +105,6 @@ class TroubleTest {
                             wake("the database was restored, see what needs a rebuild");
                         }
                     })
-                    // end
                     .build();
             try (fanout) {
                 fanout.start();
@@ -131,7 +129,7 @@ class TroubleTest {
                 fanout.restored();
                 await().atMost(SOON).until(() -> said.size() == 3);
                 // snippet: after-restore
-                for (Child child : fanout.children().list()) {
+                for (Children.Child child : fanout.children().list()) {
                     if (child.needsRebuild()) {
                         fanout.rebuilds().start(child.name());
                     }

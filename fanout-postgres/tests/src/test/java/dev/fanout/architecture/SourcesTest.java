@@ -59,12 +59,16 @@ class SourcesTest {
     }
 
     @Test
-    void every_package_of_the_engine_is_on_the_map() {
-        String map = String.join("\n", read(ROOT.resolve("docs/code-map.md")));
-        assertThat(javaFiles("fanout-core/src/main/java/dev/fanout/internal"))
-                .extracting(file -> String.valueOf(file.getParent().getFileName()))
-                .allSatisfy(name -> assertThat(map)
-                        .containsPattern(name.equals("internal") ? "internal<br/>" : "internal\\." + name + "<br/>"));
+    void the_code_map_lists_exactly_the_packages_of_the_engine() {
+        Path api = ROOT.resolve("fanout-core/src/main/java/dev/fanout");
+        List<String> packages = javaFiles("fanout-core/src/main/java/dev/fanout/internal").stream()
+                .map(file -> api.relativize(file.getParent()).toString().replace('/', '.'))
+                .distinct()
+                .toList();
+        assertThat(read(ROOT.resolve("docs/architecture.md")))
+                .filteredOn(line -> line.startsWith("| `internal"))
+                .map(line -> line.split("`", -1)[1])
+                .containsExactlyInAnyOrderElementsOf(packages);
     }
 
     private static Map<String, String> linesMatching(Pattern pattern, String... folders) {

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Seeds that showed a fault, and still draw the options that they drew then; older ones are in {@link RegressionsTest}. What happens
- * under those options changes with the engine: {@code docs/reliability.md} says which of them still meet their fault.
+ * under those options changes with the engine: {@code MendedFault} lists the seeds that still reproduce their fault.
  */
 class DrawnRegressionsTest {
 
