@@ -26,6 +26,9 @@
     <module>fanout-core/tests</module>
     <module>fanout-testkit</module>
     <module>fanout-postgres/tests</module>
+    <module>fanout-core/micrometer</module>
+    <module>fanout-postgres/spring-boot-starter</module>
+    <module>fanout-testkit/spring-boot</module>
     <module>fanout-testkit/benchmarks</module>
     <module>docs/examples/jdk-catalog</module>
     <module>docs/snippets</module>
@@ -74,6 +77,10 @@
     <xz.version>1.11</xz.version>
     <!-- the server that the tests run on; the profiles pg15, pg16 and pg18 choose another -->
     <postgres.binaries>17.11.0</postgres.binaries>
+    <!-- The Spring modules compile against Boot 3.5; the long profile also tests them on Boot 4. -->
+    <spring-boot.version>3.5.7</spring-boot.version>
+    <spring-boot4.version>4.2.0</spring-boot4.version>
+    <micrometer.version>1.15.5</micrometer.version>
     <spring.version>6.2.12</spring.version>
     <jpa.version>3.2.0</jpa.version>
     <hibernate.version>7.4.15.Final</hibernate.version>
@@ -123,6 +130,21 @@
       <dependency>
         <groupId>dev.fanout</groupId>
         <artifactId>fanout-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
+        <artifactId>fanout-micrometer</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
+        <artifactId>fanout-spring-boot-starter</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
+        <artifactId>fanout-spring-boot-starter-test</artifactId>
         <version>${project.version}</version>
       </dependency>
 
@@ -474,6 +496,9 @@
     <!-- what the default run leaves out, and no other test; with clean, or nothing is compiled and checked again -->
     <profile>
       <id>long</id>
+      <modules>
+        <module>fanout-postgres/spring-boot-starter/boot4-tests</module>
+      </modules>
       <properties>
         <groups>long</groups>
         <excludedGroups/>
