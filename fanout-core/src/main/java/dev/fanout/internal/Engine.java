@@ -102,7 +102,15 @@ public final class Engine<T> {
         Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
         this.outages = new Outages(platform, backoff, listener);
         this.opening = new Activity(platform, new Opening(), outages);
-        this.consumers = new Consumers(store, parts, roster::declaresQueue, starvation, outages);
+        this.consumers = new Consumers(
+                store,
+                parts.settings(),
+                listener,
+                parts.lagLimits().late(),
+                parts.warnings(),
+                roster::declaresQueue,
+                starvation,
+                outages);
         ears.waits().tell(consumers::filled);
         openOrKeepTrying();
     }

@@ -5,7 +5,6 @@ import dev.fanout.Consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
-import dev.fanout.internal.Parts;
 import dev.fanout.internal.lag.Starvation;
 import dev.fanout.internal.step.Activity;
 import dev.fanout.internal.step.Aside;
@@ -46,18 +45,28 @@ public final class Consumers {
      * Makes a process without consumers.
      *
      * @param store where the lines are
-     * @param parts the settings, the limits and the listener
+     * @param settings the settings
+     * @param listener receives queue depths and dead items
+     * @param late how long nothing may succeed before a queue is starved
+     * @param warnings limits warnings per instance
      * @param isQueue whether this process declares a child as a queue
      * @param starvation where a consumer reports that nothing succeeds
      * @param outages what becomes of failures
      */
     public Consumers(
-            Store<?> store, Parts<?> parts, Predicate<String> isQueue, Starvation starvation, Outages outages) {
+            Store<?> store,
+            Settings settings,
+            FanoutListener listener,
+            Duration late,
+            WarningThrottle warnings,
+            Predicate<String> isQueue,
+            Starvation starvation,
+            Outages outages) {
         this.store = store;
-        this.settings = parts.settings();
-        this.listener = parts.listener();
-        this.late = parts.lagLimits().late();
-        this.warnings = parts.warnings();
+        this.settings = settings;
+        this.listener = listener;
+        this.late = late;
+        this.warnings = warnings;
         this.isQueue = isQueue;
         this.starvation = starvation;
         this.platform = store.platform();
