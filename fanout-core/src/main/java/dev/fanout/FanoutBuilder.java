@@ -120,13 +120,25 @@ public final class FanoutBuilder<T> {
     }
 
     /**
-     * Sets who hears of everything that an operator would count.
+     * Sets a listener, replacing the one from an earlier call of this method. Listeners from {@link #addListener} are kept.
      *
-     * @param listener the listener; nobody if never called
+     * @param listener the listener; none by default
      * @return this builder
      */
     public FanoutBuilder<T> listener(FanoutListener listener) {
         parts.listener(Objects.requireNonNull(listener, "listener"));
+        return this;
+    }
+
+    /**
+     * Adds a listener. The engine calls the one from {@link #listener} first, then the added ones in order. A listener that throws does
+     * not affect the others, and an instance that is registered twice is called once.
+     *
+     * @param listener the listener
+     * @return this builder
+     */
+    public FanoutBuilder<T> addListener(FanoutListener listener) {
+        parts.addListener(Objects.requireNonNull(listener, "listener"));
         return this;
     }
 

@@ -2,6 +2,7 @@
 package dev.fanout;
 
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,16 @@ public interface FanoutListener {
      * @param filtered how many the child's filter kept out
      */
     default void delivered(String child, int partition, long applied, long gated, long skipped, long filtered) {}
+
+    /**
+     * A child applied or skipped events, and its checkpoint is committed. Compare {@link Event#occurredAt()} with the current time to
+     * measure the latency from append to effect.
+     *
+     * @param child which child
+     * @param partition which partition
+     * @param events the events, at least one
+     */
+    default void acknowledged(String child, int partition, List<Event> events) {}
 
     /**
      * A delivery failed and will be tried again.

@@ -16,6 +16,7 @@ import dev.fanout.internal.step.WarningThrottle;
 import dev.fanout.spi.Limits;
 import dev.fanout.spi.Store;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,7 @@ public final class EngineBuilder<T> {
     private final Map<String, ChildSpec<T>> children = new LinkedHashMap<>();
     private final Map<String, Predicate<Event>> filters = new LinkedHashMap<>();
     private final Map<String, Function<Payload, Predicate<Event>>> instanceFilters = new LinkedHashMap<>();
+    private final List<FanoutListener> addedListeners = new ArrayList<>();
     private Settings settings = Settings.defaults();
     private LagLimits lagLimits = LagLimits.defaults();
     private @Nullable Codec codec;
@@ -141,6 +143,15 @@ public final class EngineBuilder<T> {
     }
 
     /**
+     * Adds a listener.
+     *
+     * @param value the listener
+     */
+    public void addListener(FanoutListener value) {
+        addedListeners.add(value);
+    }
+
+    /**
      * Sets the node's name.
      *
      * @param value the name
@@ -173,7 +184,7 @@ public final class EngineBuilder<T> {
                 new Budget(settings),
                 lagLimits,
                 chosen,
-                new SafeListener(listener),
+                SafeListener.of(listener, addedListeners),
                 name,
                 new WarningThrottle(store.platform()::nanoTime));
         children.values().forEach(parts::passing);

@@ -7,20 +7,34 @@ import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.internal.step.SafeLogger;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps what a listener throws away from the engine. */
-record SafeListener(FanoutListener delegate) implements FanoutListener {
+/** Calls each listener in order, and keeps its exceptions from the engine and from the other listeners. */
+record SafeListener(List<FanoutListener> delegates) implements FanoutListener {
 
     private static final SafeLogger LOG = SafeLogger.of(SafeListener.class);
 
+    static SafeListener of(FanoutListener first, List<FanoutListener> added) {
+        Set<FanoutListener> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        return new SafeListener(Stream.concat(Stream.of(first), added.stream())
+                .filter(seen::add)
+                .toList());
+    }
+
     private void tell(Consumer<FanoutListener> news) {
-        try {
-            news.accept(delegate);
-        } catch (Throwable failure) {
-            // a listener in another language, or one whose library is missing, throws more than its signature says
-            LOG.warn("listener={} failed", delegate.getClass().getName(), failure);
+        for (FanoutListener delegate : delegates) {
+            try {
+                news.accept(delegate);
+            } catch (Throwable failure) {
+                // a listener in another language, or one whose library is missing, throws more than its signature says
+                LOG.warn("listener={} failed", delegate.getClass().getName(), failure);
+            }
         }
     }
 
@@ -32,6 +46,11 @@ record SafeListener(FanoutListener delegate) implements FanoutListener {
     @Override
     public void delivered(String child, int partition, long applied, long gated, long skipped, long filtered) {
         tell(l -> l.delivered(child, partition, applied, gated, skipped, filtered));
+    }
+
+    @Override
+    public void acknowledged(String child, int partition, List<Event> events) {
+        tell(l -> l.acknowledged(child, partition, events));
     }
 
     @Override

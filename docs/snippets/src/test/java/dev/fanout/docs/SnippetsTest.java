@@ -17,13 +17,18 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks that the Java in the documents compiles and runs. A block marked {@code <!-- snippet: name -->} must equal the lines
- * between {@code // snippet: name} and {@code // end} in a source of this module. A block marked {@code <!-- imports -->} must
+ * between {@code // snippet: name} and {@code // end} in a source under {@link #SOURCES}. A block marked {@code <!-- imports -->} must
  * list exactly the imports that the snippets of its page use.
  */
 class SnippetsTest {
 
     private static final Path ROOT = Path.of("..", "..");
-    private static final Path SOURCES = Path.of("src", "test", "java");
+    private static final List<String> SOURCES = List.of(
+            "docs/snippets/src/test",
+            "docs/examples/spring-shop/src",
+            "fanout-core/micrometer/src/test",
+            "fanout-postgres/spring-boot-starter/src/test",
+            "fanout-testkit/spring-boot/src/test");
     private static final String IMPORTS = "<!-- imports -->";
     private static final Pattern COMMENT_OR_STRING = Pattern.compile("\"[^\"\\n]*\"|//.*");
 
@@ -104,10 +109,13 @@ class SnippetsTest {
 
     private static Map<String, Snippet> compiled() throws IOException {
         Map<String, Snippet> snippets = new LinkedHashMap<>();
-        try (Stream<Path> sources = Files.walk(SOURCES)) {
-            for (Path source :
-                    sources.filter(p -> p.toString().endsWith(".java")).toList()) {
-                collect(Files.readAllLines(source), snippets);
+        for (Path directory :
+                SOURCES.stream().map(ROOT::resolve).filter(Files::isDirectory).toList()) {
+            try (Stream<Path> sources = Files.walk(directory)) {
+                for (Path source :
+                        sources.filter(p -> p.toString().endsWith(".java")).toList()) {
+                    collect(Files.readAllLines(source), snippets);
+                }
             }
         }
         return snippets;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
+import dev.fanout.Event;
 import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.internal.await.Waits;
@@ -64,7 +65,11 @@ final class Reports {
 
     /** A step is written. */
     void written(Advance step, List<LogRecord> acknowledged) {
-        waits.applied(child, acknowledged.stream().map(LogRecord::event).toList());
+        List<Event> events = acknowledged.stream().map(LogRecord::event).toList();
+        waits.applied(child, events);
+        if (!events.isEmpty()) {
+            listener.acknowledged(child, partition, events);
+        }
         Counts now = step.to().counts().minus(step.from().counts());
         listener.delivered(child, partition, now.applied(), now.gated(), now.skipped(), now.filtered());
         if (now.lost() > 0) {
