@@ -114,7 +114,8 @@ final class Book {
 
     /** The nth node that joined, or a number that none ever had. */
     long node(int nth) {
-        return nth < nodes.size() ? nodes.get(nth) : 1_000_000 + nth;
+        // An unknown node is negative: a lease that names a number above the node sequence looks like a restore.
+        return nth < nodes.size() ? nodes.get(nth) : -1_000_000 - nth;
     }
 
     String nodeName(long no) {

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 
 /**
@@ -39,6 +40,7 @@ final class PostgresHost implements Host<Connection> {
             delete from fanout.predecessor;
             delete from fanout.event; delete from fanout.entity; delete from fanout.attachment; delete from fanout.stream;
             delete from fanout.node; delete from fanout.lease; delete from public.host; delete from fanout.incarnation where no > 0;
+            update fanout.incarnation set adopted_at = clock_timestamp(), written_by = default;
             select setval('fanout.outbox_lane_0', 1, false); select setval('fanout.outbox_lane_1', 1, false);
             insert into fanout.stream overriding system value table public.stream;
             insert into fanout.attachment overriding system value table public.attachment;
@@ -54,13 +56,15 @@ final class PostgresHost implements Host<Connection> {
     private final HikariDataSource pool;
     private final Connection own;
     private final Connection[] slots;
-    private final PostgresStore store;
+    private final DataSource changed;
+    private PostgresStore store;
     private boolean isOpen;
 
     PostgresHost(TestDatabase database, int slots, UnaryOperator<String> change) throws SQLException {
         this.database = database;
         this.pool = database.pool(4);
-        this.store = PostgresStore.of(ChangedStatements.of(pool, change));
+        this.changed = ChangedStatements.of(pool, change);
+        this.store = PostgresStore.of(changed);
         this.own = database.connect();
         this.slots = new Connection[slots];
         for (int slot = 0; slot < slots; slot++) {
@@ -83,7 +87,14 @@ final class PostgresHost implements Host<Connection> {
             slot.rollback();
         }
         if (isOpen) {
+            boolean restored = store.leases().survey().incarnation().no() > 0;
             execute(own, EMPTY);
+            if (restored) {
+                // A store that has seen a later incarnation would take the emptied tables for another restore.
+                store.close();
+                store = PostgresStore.of(changed);
+                store.open(World.declaration());
+            }
         } else {
             store.open(World.declaration());
             execute(own, KEEP);
