@@ -5,7 +5,25 @@ import dev.fanout.Append;
 import dev.fanout.Appended;
 import java.util.List;
 
-/** Appends events in the Spring transaction of the calling thread. A unit test can replace it with a lambda or a mock. */
+/**
+ * Appends events in the Spring transaction of the calling thread. A unit test can replace it with a lambda or a mock.
+ *
+ * <p>In a JPA transaction the appender first flushes the persistence context, unless its flush mode is {@code COMMIT}. Change
+ * your rows first and append afterwards: all transactions then lock a row before its fanout entity, and these two locks
+ * cannot deadlock.
+ *
+ * <p>The transaction's timeout applies. Failures are Spring's {@code DataAccessException}s:
+ *
+ * <ul>
+ *   <li>{@code OptimisticLockingFailureException}: a version conflict.
+ *   <li>{@code CannotAcquireLockException}: a deadlock, a serialization failure or a lock timeout.
+ *   <li>{@code QueryTimeoutException}: the timeout expired during the append. If it had expired before, the appender throws
+ *       {@code TransactionTimedOutException}, as {@code JdbcTemplate} does.
+ *   <li>{@code DataAccessResourceFailureException}: the connection was lost.
+ *   <li>{@code InvalidDataAccessApiUsageException}: no active transaction (also in an after-commit callback), a read-only
+ *       transaction, an entity type without a stream, or a payload that cannot be stored.
+ * </ul>
+ */
 @FunctionalInterface
 public interface EventAppender {
 
@@ -25,5 +43,23 @@ public interface EventAppender {
      */
     default Appended append(Append append) {
         return append(List.of(append)).get(0);
+    }
+
+    /**
+     * Appends on behalf of a JPA entity. Flushes the persistence context, locks the entity's row and checks its version
+     * attribute, then appends. A stale entity causes an {@code OptimisticLockingFailureException}, even if it is unchanged.
+     *
+     * <p>Use this instead of {@link Append#sourceVersion(long)}. It also works where JPA does not raise the version: after an
+     * update that changes nothing, after a delete, and for several appends in a row. The row is locked first even if the
+     * transaction changes it only after the append.
+     *
+     * <p>The default implementation, which serves test doubles, only appends.
+     *
+     * @param jpaEntity an entity that the current transaction has loaded, saved or deleted
+     * @param append what to append
+     * @return what was written
+     */
+    default Appended appendFor(Object jpaEntity, Append append) {
+        return append(append);
     }
 }

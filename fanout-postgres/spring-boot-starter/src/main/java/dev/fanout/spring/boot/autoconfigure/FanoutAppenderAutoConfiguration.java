@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.autoconfigure;
+
+import dev.fanout.Fanout;
+import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.internal.append.PublishedEventListener;
+import dev.fanout.spring.boot.internal.append.TransactionTracker;
+import dev.fanout.spring.boot.internal.append.TransactionalEventAppender;
+import java.sql.Connection;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Role;
+
+/** Provides the {@link EventAppender} and appends published events through it. */
+@AutoConfiguration(after = FanoutAutoConfiguration.class)
+@ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
+@ConditionalOnBean(Fanout.class)
+@ConditionalOnSingleCandidate(DataSource.class)
+public final class FanoutAppenderAutoConfiguration {
+
+    FanoutAppenderAutoConfiguration() {}
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static TransactionTracker fanoutTransactionTracker() {
+        return new TransactionTracker();
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    EventAppender fanoutEventAppender(ObjectProvider<Fanout<Connection>> fanout, DataSource dataSource) {
+        return new TransactionalEventAppender(fanout::getObject, dataSource);
+    }
+
+    // A child context also publishes to its parent, so a listener in each would append every event twice.
+    @Bean
+    @ConditionalOnMissingBean
+    PublishedEventListener fanoutPublishedEventListener(
+            ObjectProvider<EventAppender> appender, ObjectProvider<DataSource> dataSource) {
+        return new PublishedEventListener(appender::getObject, dataSource::getObject);
+    }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.append;
+
+import dev.fanout.Append;
+import dev.fanout.EntityRef;
+import dev.fanout.spring.boot.FanoutEvent;
+import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
+import org.springframework.expression.EvaluationException;
+import org.springframework.expression.Expression;
+import org.springframework.expression.ParseException;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
+
+/** The parsed {@link FanoutEvent} annotation of one class. */
+final class EventMapping {
+
+    private static final SpelExpressionParser PARSER = new SpelExpressionParser();
+
+    private final Class<?> eventClass;
+    private final FanoutEvent annotation;
+    private final Expression id;
+    private final @Nullable Expression tenant;
+
+    EventMapping(Class<?> eventClass) {
+        this.eventClass = eventClass;
+        this.annotation =
+                Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(eventClass, FanoutEvent.class));
+        if (ApplicationEvent.class.isAssignableFrom(eventClass)) {
+            throw invalid(
+                    "the class extends ApplicationEvent, whose source would be stored in the payload."
+                            + " Publish a record or a plain class",
+                    null);
+        }
+        this.id = parse("id", annotation.id());
+        this.tenant = annotation.tenant().isEmpty() ? null : parse("tenant", annotation.tenant());
+    }
+
+    Append toAppend(Object event) {
+        String entityId = evaluate("id", id, event);
+        String tenantName = tenant == null ? EntityRef.DEFAULT_TENANT : evaluate("tenant", tenant, event);
+        try {
+            Append append = Append.to(new EntityRef(tenantName, annotation.entity(), entityId));
+            return annotation.deleted()
+                    ? append.deleted(annotation.type(), event)
+                    : append.event(annotation.type(), event);
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private Expression parse(String attribute, String source) {
+        try {
+            return PARSER.parseExpression(source);
+        } catch (ParseException | IllegalArgumentException | IllegalStateException e) {
+            throw invalid(
+                    attribute + " = \"" + source + "\" is not a SpEL expression. Name a property of the event,"
+                            + " such as \"orderId\", without #{ }",
+                    e);
+        }
+    }
+
+    private String evaluate(String attribute, Expression expression, Object event) {
+        String what = attribute + " = \"" + expression.getExpressionString() + "\"";
+        Object value;
+        try {
+            value = expression.getValue(event);
+        } catch (EvaluationException e) {
+            throw invalid(what + " cannot be evaluated on the event: " + e.getMessage(), e);
+        }
+        if (value == null) {
+            throw invalid(
+                    what + " is null. A generated id is null until the entity is saved: create the event after"
+                            + " save, let the event read the id from the entity, or assign ids in the application",
+                    null);
+        }
+        if (value instanceof Enum<?> constant) {
+            return constant.name();
+        }
+        // The toString of any other type may differ between equal ids, which would split an entity's events.
+        if (value instanceof CharSequence || value instanceof Number || value instanceof UUID) {
+            return value.toString();
+        }
+        throw invalid(
+                what + " is a " + value.getClass().getName() + ", not a string, number, UUID or enum. Select one of"
+                        + " its properties, or call toString() in the expression",
+                null);
+    }
+
+    private InvalidDataAccessApiUsageException invalid(String problem, @Nullable Throwable cause) {
+        return new InvalidDataAccessApiUsageException(
+                "@FanoutEvent on " + eventClass.getName() + ": " + problem, cause);
+    }
+}

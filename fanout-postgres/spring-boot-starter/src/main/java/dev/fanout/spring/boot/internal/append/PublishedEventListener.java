@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.append;
+
+import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.FanoutEvent;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.PayloadApplicationEvent;
+import org.springframework.context.event.GenericApplicationListener;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+
+/** Appends each published event whose class has {@link FanoutEvent}, in the publisher's thread and transaction. */
+public final class PublishedEventListener implements GenericApplicationListener {
+
+    private final Supplier<EventAppender> appender;
+    private final Supplier<DataSource> dataSource;
+    private final Map<Class<?>, EventMapping> mappings = new ConcurrentHashMap<>();
+
+    /**
+     * Creates the listener. Spring creates listeners at the first event of any type, so the dependencies are lazy.
+     *
+     * @param appender supplies the appender
+     * @param dataSource supplies the engine's data source
+     */
+    public PublishedEventListener(Supplier<EventAppender> appender, Supplier<DataSource> dataSource) {
+        this.appender = appender;
+        this.dataSource = dataSource;
+    }
+
+    /** The multicaster caches the answer per type, so other events never reach this listener. */
+    @Override
+    public boolean supportsEventType(ResolvableType eventType) {
+        ResolvableType payload = eventType.as(PayloadApplicationEvent.class);
+        return isAnnotated(payload.getGeneric().toClass()) || isAnnotated(eventType.toClass());
+    }
+
+    private static boolean isAnnotated(Class<?> type) {
+        return AnnotatedElementUtils.hasAnnotation(type, FanoutEvent.class);
+    }
+
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
+    }
+
+    /** Runs first, so that an event precedes the events that other listeners publish in response. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public void onApplicationEvent(ApplicationEvent event) {
+        Object payload = event instanceof PayloadApplicationEvent<?> wrapper && !isAnnotated(event.getClass())
+                ? wrapper.getPayload()
+                : event;
+        try {
+            EventMapping mapping = mappings.computeIfAbsent(payload.getClass(), EventMapping::new);
+            appender.get().append(mapping.toAppend(payload));
+        } catch (RuntimeException e) {
+            // A multicaster's ErrorHandler may swallow the exception. The change must not commit without its event.
+            LiveTransaction transaction =
+                    LiveTransaction.current(TransactionalEventAppender.transactionKey(dataSource.get()));
+            if (transaction != null) {
+                transaction.setRollbackOnly();
+            }
+            throw e;
+        }
+    }
+}
