@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.json.Codecs;
+import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,6 +12,42 @@ import org.jspecify.annotations.Nullable;
  * path; {@link FanoutBuilder#codec} takes the application's own. Implementations must be safe for use by many threads.
  */
 public interface Codec {
+
+    /**
+     * Creates the codec that fanout uses when the application sets none: Jackson 3 if it works on this class path,
+     * otherwise Jackson 2. It registers the Jackson modules on the class path, ignores unknown properties, reads dates as
+     * ISO-8601 text or as timestamps, and keeps the offset of an {@code OffsetDateTime} or a {@code ZonedDateTime}.
+     *
+     * @return a new codec
+     * @throws StartRefusedException if neither Jackson version works
+     */
+    static Codec defaultCodec() {
+        return Codecs.detect();
+    }
+
+    /**
+     * Creates a codec with the settings and modules that a Jackson 2 mapper has now. The mapper is not modified.
+     *
+     * @param mapper a {@code com.fasterxml.jackson.databind.ObjectMapper}; declared as {@code Object} so that reflection
+     *     on this interface works without Jackson 2
+     * @return a new codec
+     * @throws IllegalArgumentException if the argument is not a Jackson 2 mapper for JSON
+     */
+    static Codec jackson2(Object mapper) {
+        return Codecs.jackson2(mapper);
+    }
+
+    /**
+     * Creates a codec with the settings and modules of a Jackson 3 mapper.
+     *
+     * @param mapper a {@code tools.jackson.databind.ObjectMapper}; declared as {@code Object} so that reflection on this
+     *     interface works without Jackson 3
+     * @return a new codec
+     * @throws IllegalArgumentException if the argument is not a Jackson 3 mapper for JSON
+     */
+    static Codec jackson3(Object mapper) {
+        return Codecs.jackson3(mapper);
+    }
 
     /**
      * Writes an object as JSON.
@@ -30,6 +68,25 @@ public interface Codec {
      * @throws CodecException if the document does not fit the class
      */
     <P> @Nullable P decode(String json, Class<P> type);
+
+    /**
+     * Reads an object of a type that may be generic, such as {@code List<Item>}. The default implementation supports
+     * classes only.
+     *
+     * @param json one JSON document
+     * @param type the target type
+     * @return the object; null for the JSON value {@code null}
+     * @throws CodecException if the document does not fit the type, or this codec does not support the type
+     */
+    default @Nullable Object decodeGeneric(String json, Type type) {
+        if (type instanceof Class<?> plain) {
+            return decode(json, plain);
+        }
+        throw new CodecException(
+                getClass().getName() + " cannot decode the generic type " + type.getTypeName()
+                        + ": override Codec.decodeGeneric, or wrap the value in a class",
+                null);
+    }
 
     /**
      * Checks that text is one JSON document that the database can store: no {@code \u0000}, no half surrogate pair,

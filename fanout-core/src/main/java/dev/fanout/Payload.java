@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import java.lang.reflect.Type;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +53,20 @@ public final class Payload {
      */
     public <P> @Nullable P as(Class<P> type) {
         return codec.decode(json, type);
+    }
+
+    /**
+     * Decodes the document to a type that may be generic. Any type token supplies the type, for example {@code new
+     * TypeReference<List<Item>>() {}.getType()}.
+     *
+     * @param <P> the type that {@code type} describes; the compiler cannot check this
+     * @param type the target type
+     * @return the decoded object; null for the JSON value {@code null}
+     * @throws CodecException if the document does not fit the type, or the codec does not support generic types
+     */
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
+    public <P> @Nullable P as(Type type) {
+        return (P) codec.decodeGeneric(json, Objects.requireNonNull(type, "type"));
     }
 
     @Override

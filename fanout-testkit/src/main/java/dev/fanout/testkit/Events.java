@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Makes events for unit tests of projections, as an engine would deliver them. */
 public final class Events {
 
-    private static final Codec CODEC = new PlainCodec();
+    private static final Codec CODEC = Codec.defaultCodec();
 
     private Events() {}
 

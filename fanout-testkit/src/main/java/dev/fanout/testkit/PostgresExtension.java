@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit;
 
+import dev.fanout.Codec;
 import dev.fanout.Settings;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spi.Declaration;
@@ -62,7 +63,7 @@ public final class PostgresExtension implements BeforeAllCallback, AfterAllCallb
 
     private static void migrate(DataSource dataSource) {
         try (PostgresStore store = PostgresStore.of(dataSource)) {
-            store.open(new Declaration(List.of(), List.of(), new PlainCodec(), Settings.defaults()));
+            store.open(new Declaration(List.of(), List.of(), Codec.defaultCodec(), Settings.defaults()));
         }
     }
 

@@ -3,31 +3,102 @@ package dev.fanout.internal.json;
 
 import dev.fanout.Codec;
 import dev.fanout.StartRefusedException;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.ServiceConfigurationError;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Chooses a codec by what is on the class path. */
+/** Creates the Jackson codecs. Names no Jackson type, because either version may be absent. */
 public final class Codecs {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Codecs.class);
 
     private Codecs() {}
 
+    /** Exercises the parts of Jackson that read annotations. */
+    record Probe(int number, TimeUnit constant, Map<String, List<Date>> dates) {}
+
     /**
-     * Returns the codec for an application that names none: Jackson 3 where it is, else Jackson 2.
+     * Returns the default codec: Jackson 3 if it works, otherwise Jackson 2. Both versions share {@code
+     * jackson-annotations}, so Jackson 3 can be present and fail to link. Spring Boot 3.5 pins such an older version.
      *
      * @return the codec
-     * @throws StartRefusedException if neither is on the class path
+     * @throws StartRefusedException if neither works
      */
+    @SuppressWarnings("Convert2MethodRef") // A constructor reference would link the class outside the try block.
     public static Codec detect() {
-        ClassLoader loader = Codecs.class.getClassLoader();
-        if (isPresent("tools.jackson.databind.ObjectMapper", loader)) {
-            return new Jackson3Codec();
-        }
-        if (isPresent("com.fasterxml.jackson.databind.ObjectMapper", loader)) {
-            return new Jackson2Codec();
+        List<Supplier<Codec>> candidates = List.of(() -> new Jackson3Codec(), () -> new Jackson2Codec());
+        List<String> failures = new ArrayList<>();
+        for (Supplier<Codec> candidate : candidates) {
+            try {
+                Codec codec = candidate.get();
+                probe(codec);
+                return codec;
+            } catch (LinkageError | ServiceConfigurationError e) {
+                LOG.debug("Skipping a Jackson version that cannot be loaded: {}", e.toString());
+                failures.add(e.toString());
+            }
         }
         throw new StartRefusedException("no JSON codec: add tools.jackson.core:jackson-databind (3.x) or"
-                + " com.fasterxml.jackson.core:jackson-databind (2.x), or hand in one with codec(..)");
+                + " com.fasterxml.jackson.core:jackson-databind (2.x) with a matching jackson-annotations, or set a"
+                + " codec with codec(..). Jackson 3 failed with " + failures.get(0) + ", Jackson 2 with "
+                + failures.get(1));
     }
 
-    private static boolean isPresent(String name, ClassLoader loader) {
-        return loader.getResource(name.replace('.', '/') + ".class") != null;
+    private static void probe(Codec codec) {
+        Probe probe = codec.decode("{\"number\":1,\"constant\":\"DAYS\",\"dates\":{\"a\":[0]}}", Probe.class);
+        codec.encode(probe);
+    }
+
+    /**
+     * Implements {@link Codec#jackson2}.
+     *
+     * @param mapper the application's mapper
+     * @return the codec
+     */
+    public static Codec jackson2(Object mapper) {
+        require(mapper, "com.fasterxml.jackson.databind.ObjectMapper");
+        return Jackson2Codec.of(mapper);
+    }
+
+    /**
+     * Implements {@link Codec#jackson3}.
+     *
+     * @param mapper the application's mapper
+     * @return the codec
+     */
+    public static Codec jackson3(Object mapper) {
+        require(mapper, "tools.jackson.databind.ObjectMapper");
+        return Jackson3Codec.of(mapper);
+    }
+
+    private static void require(Object mapper, String className) {
+        if (!isSubclass(Objects.requireNonNull(mapper, "mapper").getClass(), className)) {
+            throw new IllegalArgumentException("mapper must be a " + className + ", but is a "
+                    + mapper.getClass().getName()
+                    + ": use Codec.jackson2 for Jackson 2 and Codec.jackson3 for Jackson 3");
+        }
+    }
+
+    static void requireJson(Object mapper, String format) {
+        if (!"JSON".equals(format)) {
+            throw new IllegalArgumentException("mapper must write JSON, but "
+                    + mapper.getClass().getName() + " writes " + format + ": pass a JsonMapper");
+        }
+    }
+
+    static boolean isSubclass(Class<?> type, String className) {
+        for (Class<?> ancestor = type; ancestor != null; ancestor = ancestor.getSuperclass()) {
+            if (ancestor.getName().equals(className)) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -1,16 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import java.io.IOException;
+import java.lang.reflect.Type;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes with Jackson 2. Safe for use by many threads. */
@@ -23,7 +28,34 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
 
     /** Makes a codec with a mapper of its own, with the modules found on the class path. */
     public Jackson2Codec() {
-        this(JsonMapper.builder().findAndAddModules().build());
+        this(defaultMapper());
+    }
+
+    private static ObjectMapper defaultMapper() {
+        ObjectMapper mapper = JsonMapper.builder()
+                .findAndAddModules()
+                .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+                .build();
+        // Jackson 2 writes dates as timestamps, which have no offset.
+        JsonFormat.Value text = JsonFormat.Value.forShape(JsonFormat.Shape.STRING);
+        mapper.configOverride(OffsetDateTime.class).setFormat(text);
+        mapper.configOverride(ZonedDateTime.class).setFormat(text);
+        return mapper;
+    }
+
+    static Codec of(Object mapper) {
+        return new Jackson2Codec((ObjectMapper) mapper);
+    }
+
+    /** {@link ObjectMapper#copy} throws for an application's subclass that does not override it. */
+    private static final class MapperCopy extends ObjectMapper {
+
+        private static final long serialVersionUID = 1L;
+
+        MapperCopy(ObjectMapper original) {
+            super(original);
+        }
     }
 
     /**
@@ -32,7 +64,8 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
      * @param mapper the mapper
      */
     public Jackson2Codec(ObjectMapper mapper) {
-        this.mapper = mapper;
+        Codecs.requireJson(mapper, mapper.getFactory().getFormatName());
+        this.mapper = new MapperCopy(mapper).registerModule(new Jackson2TreeBridge());
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.getFactory().streamReadConstraints()))
                 .build();
@@ -80,6 +113,15 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
             return mapper.readValue(json, type);
         } catch (JsonProcessingException failure) {
             throw JacksonFailures.wrap("JSON does not fit " + type.getName(), failure);
+        }
+    }
+
+    @Override
+    public @Nullable Object decodeGeneric(String json, Type type) {
+        try {
+            return mapper.readValue(json, mapper.constructType(type));
+        } catch (JsonProcessingException failure) {
+            throw JacksonFailures.wrap("JSON does not fit " + type.getTypeName(), failure);
         }
     }
 

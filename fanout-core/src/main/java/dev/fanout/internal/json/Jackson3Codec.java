@@ -3,6 +3,7 @@ package dev.fanout.internal.json;
 
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
+import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -11,6 +12,7 @@ import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Reads and writes with Jackson 3. Safe for use by many threads. */
@@ -23,7 +25,14 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     /** Makes a codec with a mapper of its own, with the modules found on the class path. */
     public Jackson3Codec() {
-        this(JsonMapper.builder().findAndAddModules().build());
+        this(JsonMapper.builder()
+                .findAndAddModules()
+                .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+                .build());
+    }
+
+    static Codec of(Object mapper) {
+        return new Jackson3Codec((ObjectMapper) mapper);
     }
 
     /**
@@ -32,7 +41,8 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
      * @param mapper the mapper
      */
     public Jackson3Codec(ObjectMapper mapper) {
-        this.mapper = mapper;
+        Codecs.requireJson(mapper, mapper.tokenStreamFactory().getFormatName());
+        this.mapper = mapper.rebuild().addModule(new Jackson3TreeBridge()).build();
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.tokenStreamFactory().streamReadConstraints()))
                 .build();
@@ -80,6 +90,15 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
             return mapper.readValue(json, type);
         } catch (JacksonException failure) {
             throw JacksonFailures.wrap("JSON does not fit " + type.getName(), failure);
+        }
+    }
+
+    @Override
+    public @Nullable Object decodeGeneric(String json, Type type) {
+        try {
+            return mapper.readValue(json, mapper.constructType(type));
+        } catch (JacksonException failure) {
+            throw JacksonFailures.wrap("JSON does not fit " + type.getTypeName(), failure);
         }
     }
 
