@@ -138,7 +138,15 @@ class CodecCoexistenceTest {
     void the_default_codec_is_the_first_that_links(String hidden, String expected) throws Exception {
         Class<?> codec = new HidingLoader(hidden).loadClass(Codec.class.getName());
 
-        Object chosen = codec.getMethod("defaultCodec").invoke(null);
+        // Jackson finds its modules through the context class loader.
+        ClassLoader original = Thread.currentThread().getContextClassLoader();
+        Thread.currentThread().setContextClassLoader(codec.getClassLoader());
+        Object chosen;
+        try {
+            chosen = codec.getMethod("defaultCodec").invoke(null);
+        } finally {
+            Thread.currentThread().setContextClassLoader(original);
+        }
 
         assertThat(chosen.getClass().getSimpleName()).isEqualTo(expected);
         assertThat(chosen.getClass().getDeclaredMethods()).isNotEmpty();
