@@ -28,10 +28,14 @@ public final class OutageSigns {
             "Unreachable",
             "UnknownHost",
             "ClosedChannel",
+            "EOF",
             "SSL",
             "SQLTransient",
             "SQLRecoverable",
             "ResourceFailure");
+
+    /** Connection exceptions, insufficient resources, and a server that is shutting down or starting. */
+    private static final List<String> SQL_STATE_PREFIXES = List.of("08", "53", "57P");
 
     private OutageSigns() {}
 
@@ -47,8 +51,18 @@ public final class OutageSigns {
             return outcome instanceof Outcome.Failed failed
                     && Stream.iterate(failed.cause(), Objects::nonNull, Throwable::getCause)
                             .limit(MAX_CAUSES)
-                            .anyMatch(cause -> isSign(cause.getClass()));
+                            .anyMatch(cause -> isSign(cause.getClass()) || hasOutageSqlState(cause));
         } catch (RuntimeException | StackOverflowError brokenGetCause) {
+            return false;
+        }
+    }
+
+    /** Uses reflection because the core does not depend on {@code java.sql}. */
+    private static boolean hasOutageSqlState(Throwable cause) {
+        try {
+            return cause.getClass().getMethod("getSQLState").invoke(cause) instanceof String state
+                    && SQL_STATE_PREFIXES.stream().anyMatch(state::startsWith);
+        } catch (ReflectiveOperationException notAnSqlException) {
             return false;
         }
     }

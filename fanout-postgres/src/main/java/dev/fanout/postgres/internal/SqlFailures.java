@@ -51,7 +51,7 @@ public final class SqlFailures {
         return switch (state(failure)) {
             case "22P05" ->
                 " (the text has a character that the database's encoding, server_encoding, cannot store:"
-                        + " remove the character, or use a UTF8 database)";
+                        + " use a UTF8 database or, if the text is yours, remove the character)";
             case "25001" ->
                 " (if the driver has autosave on, turn it off, or use a DataSource whose connections support unwrap)";
             default -> "";

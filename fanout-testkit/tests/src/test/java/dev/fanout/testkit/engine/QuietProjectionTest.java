@@ -8,6 +8,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
+import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +53,16 @@ class QuietProjectionTest extends FailingScene {
         appendToEach(entities);
         time.pass(UNDECIDED.multipliedBy(2));
         assertThat(parked()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"08001,0", "57P03,0", "53300,0", "23505,3"})
+    void the_sql_state_tells_an_unreachable_database_from_a_bad_event(String state, int parked) {
+        failure = new IllegalStateException(new SQLException("refused", state));
+        start(1);
+        appendToEach(3);
+        time.pass(UNDECIDED.multipliedBy(2));
+        assertThat(parked()).hasSize(parked);
     }
 
     @Test

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -101,6 +102,11 @@ class StablePlansTest {
             fanout.append(tx, keyed);
             fanout.append(tx, keyed);
             fanout.append(tx, List.of(Engines.renamed("a"), Engines.renamed("b")));
+            fanout.append(
+                    tx,
+                    IntStream.range(0, 8) // over 1 MiB, so it takes the statement for large batches
+                            .mapToObj(i -> Append.to("asset", "large-" + i).event("asset.renamed", "x".repeat(200_000)))
+                            .toList());
             assertThat(fanout.find(tx, "asset", "a")).isPresent();
             rollup.apply(Events.of(EntityRef.of("asset", "a"), 1, "asset.renamed", null), tx);
             assertThat(rollup.total(tx, "all")).isPresent();
