@@ -41,6 +41,7 @@ public final class ChildSpec<T> {
     private @Nullable String filterFunction;
     private int concurrency = 1;
     private boolean latestOnly;
+    private @Nullable String origin;
 
     private ChildSpec(String name) {
         this.name = name;
@@ -59,6 +60,7 @@ public final class ChildSpec<T> {
         this.filterFunction = other.filterFunction;
         this.concurrency = other.concurrency;
         this.latestOnly = other.latestOnly;
+        this.origin = other.origin;
     }
 
     /**
@@ -263,6 +265,27 @@ public final class ChildSpec<T> {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.latestOnly = true;
         return copy;
+    }
+
+    /**
+     * Records where a framework found this declaration. The error for an undeclared stream includes it. It is not stored.
+     *
+     * @param description the place in the application, such as a bean's name
+     * @return the declaration
+     */
+    public ChildSpec<T> origin(String description) {
+        ChildSpec<T> copy = new ChildSpec<>(this);
+        copy.origin = Objects.requireNonNull(description, "description");
+        return copy;
+    }
+
+    /**
+     * Returns where a framework found this declaration.
+     *
+     * @return the description, or null if none was recorded
+     */
+    public @Nullable String origin() {
+        return origin;
     }
 
     /**

@@ -232,7 +232,7 @@ public final class Filter {
          * @throws IllegalArgumentException if the value is anything else
          */
         public Filter equalTo(@Nullable Object value) {
-            return before.with(new Condition(path, Operator.EQUALS, List.of(Literals.of(value))));
+            return before.and(new Condition(path, Operator.EQUALS, List.of(Literals.of(value))));
         }
 
         /**
@@ -243,7 +243,7 @@ public final class Filter {
          * @throws IllegalArgumentException if there is no value, or one is anything else
          */
         public Filter in(@Nullable Object... values) {
-            return before.with(new Condition(
+            return before.and(new Condition(
                     path,
                     Operator.IN,
                     Stream.of(Objects.requireNonNull(values, "values"))
@@ -257,11 +257,18 @@ public final class Filter {
          * @return the filter
          */
         public Filter exists() {
-            return before.with(new Condition(path, Operator.EXISTS, List.of()));
+            return before.and(new Condition(path, Operator.EXISTS, List.of()));
         }
     }
 
-    private Filter with(Condition condition) {
+    /**
+     * Adds a condition, such as one from another filter's {@link #conditions()}.
+     *
+     * @param condition what must also hold for the payload
+     * @return the filter
+     * @throws IllegalArgumentException if the filter would have more than 64 conditions
+     */
+    public Filter and(Condition condition) {
         List<Condition> all = new ArrayList<>(conditions);
         all.add(condition);
         return new Filter(types, prefixes, all);

@@ -3,7 +3,6 @@ package dev.fanout.internal;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
-import dev.fanout.Generations;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Rebuild;
 import dev.fanout.internal.step.SafeLogger;
@@ -62,7 +61,7 @@ final class Abilities {
         names.removeAll(givenUp);
         names.removeAll(replaced);
         roster.all().stream()
-                .filter(child -> Copy.projectionOf(child) instanceof Generations && names.contains(child.name()))
+                .filter(child -> ProjectionCapabilities.generations(child) != null && names.contains(child.name()))
                 .forEach(child -> names.add(toFill(child.name(), 1)));
         queues().stream()
                 .filter(queue -> !replaced.contains(queue))

@@ -41,8 +41,13 @@ final class ChildRules {
 
     private static void checkStream(ChildSpec<?> child, Collection<StreamSpec> streams) {
         if (find(child.stream(), streams).isEmpty()) {
-            throw new StartRefusedException("child '" + child.name() + "' hangs on stream '" + child.stream()
-                    + "', which is not declared; declared streams: " + names(streams));
+            String problem = "child '" + child.name() + "' hangs on stream '" + child.stream()
+                    + "', which is not declared; declared streams: " + names(streams);
+            throw new StartRefusedException(
+                    child.origin() == null
+                            ? problem
+                            : child.origin() + ": " + problem + "; declare stream '" + child.stream()
+                                    + "' or correct the name");
         }
     }
 

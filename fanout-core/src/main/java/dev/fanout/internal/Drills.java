@@ -27,7 +27,7 @@ record Drills<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
 
     void run() {
         for (ChildSpec<T> child : roster.all()) {
-            if (Copy.projectionOf(child) instanceof Inspectable<?> copies) {
+            if (ProjectionCapabilities.generations(child) instanceof Inspectable<?> copies) {
                 Duration every = every(child.name(), copies);
                 if (every.compareTo(LONGEST) <= 0 && isDue(child.name(), every) && isWhole(child)) {
                     begin(child);

@@ -191,7 +191,8 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
             if (serving == dropped) {
                 return; // its stream was deleted meanwhile, and it begins anew with the first copy
             }
-            if (Copy.projectionOf(child) instanceof Generations<?> copies) {
+            Generations<?> copies = ProjectionCapabilities.generations(child);
+            if (copies != null) {
                 if (serving > dropped) {
                     // readers use the old one for as long as this has failed everywhere
                     Copy.activate(copies, () -> serving(child.name()));
@@ -207,7 +208,7 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
 
         @Override
         public Comparison compare() throws Exception {
-            Inspectable<?> copies = (Inspectable<?>) Objects.requireNonNull(Copy.projectionOf(child));
+            Inspectable<?> copies = (Inspectable<?>) Objects.requireNonNull(ProjectionCapabilities.generations(child));
             copies.open(rebuild.generation()); // where it got no event, nobody has
             Attachment serving = layout.attachment(child.name()).orElseThrow();
             Attachment copy = layout.attachment(Attachment.copyOf(child.name(), rebuild.generation()))

@@ -21,6 +21,7 @@ import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.ProjectionAdapter;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Upstream;
 import java.time.Duration;
@@ -125,12 +126,12 @@ public final class StoredRebuilds<T> implements Rebuilds<T> {
                     "what its instances have worked off is not to be worked off again: register an instance that starts at the"
                             + " beginning");
         }
-        if (form == Form.BESIDE && !(Copy.projectionOf(child) instanceof Generations)) {
+        if (form == Form.BESIDE && ProjectionCapabilities.generations(child) == null) {
             throw refused(
                     child,
                     "its projection keeps one copy of its store: let it implement Generations, or rebuild it in place");
         }
-        if (form == Form.DRILL && !(Copy.projectionOf(child) instanceof Inspectable)) {
+        if (form == Form.DRILL && !(ProjectionCapabilities.generations(child) instanceof Inspectable)) {
             throw refused(child, "nobody can tell what its copies hold: let its projection implement Inspectable");
         }
     }
@@ -141,7 +142,8 @@ public final class StoredRebuilds<T> implements Rebuilds<T> {
         int generation = layout.attachment(child.name())
                 .map(Layout.Attachment::generation)
                 .orElse(0);
-        if (generation == 0 || !(declared instanceof Generations<?> copies)) {
+        Generations<?> copies = ProjectionCapabilities.generations(child);
+        if (generation == 0 || copies == null) {
             return declared;
         }
         try {
@@ -156,6 +158,9 @@ public final class StoredRebuilds<T> implements Rebuilds<T> {
 
     /** The default says it by an exception, which would come when the child has been stopped. */
     private static boolean saysHowToEmpty(Object projection, int parameters) {
+        if (projection instanceof ProjectionAdapter adapter) {
+            return adapter.canReset();
+        }
         return Arrays.stream(projection.getClass().getMethods())
                 .filter(method -> method.getName().equals("reset"))
                 .filter(method -> method.getParameterCount() == parameters)
