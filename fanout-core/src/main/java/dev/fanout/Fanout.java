@@ -68,12 +68,28 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Runs relay and cursors on this node until it is closed. Calling it again changes nothing.
+     * Runs relay and cursors on this node until it is {@linkplain #stop stopped} or closed. Calling it again changes nothing.
      *
      * @throws ClosedException if it is closed already
      */
     public void start() {
         engine.start();
+    }
+
+    /**
+     * Stops the relay and all deliveries on this node until {@link #start()} is called again. Running deliveries finish, and the
+     * node releases its leases so that other nodes take over at once. Does nothing if the engine is not started.
+     *
+     * <p>The engine stays open, like one that only appends. It keeps its connections, and queue consumers keep running until
+     * {@link Consumer#stop} or {@link #close()}.
+     *
+     * @param timeout how long running deliveries may take; zero or less waits for none
+     * @return whether everything ended in time. If not, the remaining deliveries are not interrupted, their leases expire, and
+     *     their events may be delivered again
+     * @throws IllegalStateException if a projection, filter or listener calls it; nothing was stopped
+     */
+    public boolean stop(Duration timeout) {
+        return engine.stop(Objects.requireNonNull(timeout, "timeout"));
     }
 
     /**

@@ -7,13 +7,12 @@ import dev.fanout.internal.step.Activity;
 import dev.fanout.internal.step.Aside;
 import dev.fanout.internal.step.SafeLogger;
 import dev.fanout.spi.Platform;
-import dev.fanout.spi.Wakes;
 import java.util.concurrent.Future;
 
 /** The order in which a node ends: its children, its other workers, its leases, and last its heartbeat. */
 record Departure(
         Platform platform,
-        Wakes wakes,
+        Runnable stopListening,
         Membership membership,
         Activity heartbeat,
         Reconciler reconciler,
@@ -38,7 +37,7 @@ record Departure(
         if (passes.isDone()) {
             inTime &= aside("release leases", reconciler::releaseAll, parting);
         }
-        inTime &= aside("stop listening", wakes::stop, parting);
+        inTime &= aside("stop listening", stopListening, parting);
         inTime &= await(heartbeat.stop(), parting);
         return inTime && aside("leave", membership::leave, parting);
     }

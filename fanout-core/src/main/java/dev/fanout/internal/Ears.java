@@ -79,6 +79,11 @@ final class Ears implements Wakes.Hearer {
         begin();
     }
 
+    /** Stops routing notifications to the node. Waiting threads still get theirs. */
+    synchronized void detach() {
+        node = null;
+    }
+
     /** Whether a child's partition is this process's. */
     boolean runs(String child, int partition) {
         LocalNode<?> running = node;

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One engine on one store: opens the store, at once or as soon as the database is there, and runs a node when asked to.
  *
- * <p>States: built (appends) → started (appends and runs) → closed. While the database can't be reached the engine waits
+ * <p>States: built (appends) → started (appends and runs) → built again, or closed. While the database can't be reached the engine waits
  * and the host goes on.
  *
  * @param <T> the transaction handle of the store
@@ -68,6 +68,7 @@ public final class Engine<T> {
     private volatile @Nullable StartRefusedException refusal;
     private volatile @Nullable LocalNode<T> running;
     private boolean started;
+    private boolean restarting;
     private @Nullable CompletableFuture<Boolean> closing;
 
     /**
@@ -234,6 +235,9 @@ public final class Engine<T> {
             LocalNode<T> node = new LocalNode<>(
                     store, parts, roster, abilities, layout, outages, ears.waits(), monitor, this::afterRestore);
             running = node;
+            if (restarting) {
+                monitor.reset();
+            }
             node.start();
             ears.handTo(node);
             LOG.info(
@@ -241,6 +245,50 @@ public final class Engine<T> {
                     parts.nodeName(),
                     parts.streams().size(),
                     parts.children().size());
+        }
+    }
+
+    /**
+     * Stops the node and keeps the engine open. A {@link #start()} during this call takes effect when the node has stopped.
+     *
+     * @param timeout how long running steps may take
+     * @return whether all had ended in time
+     * @throws IllegalStateException if it is called on an engine thread
+     */
+    public boolean stop(Duration timeout) {
+        requireOutside("stop");
+        long deadline = platform.nanoTime() + Aside.nanos(timeout);
+        LocalNode<T> node = withdrawStart();
+        try {
+            return node == null || node.stop(deadline, () -> {});
+        } finally {
+            forget(node);
+        }
+    }
+
+    private synchronized @Nullable LocalNode<T> withdrawStart() {
+        started = false;
+        return running;
+    }
+
+    private synchronized void forget(@Nullable LocalNode<T> node) {
+        if (node != null && running == node && node.isStopped() && closing == null) {
+            running = null;
+            restarting = true;
+            ears.detach();
+            layouts.outdated();
+            if (started) {
+                opening.signal();
+            }
+            LOG.info("fanout stopped node={}", parts.nodeName());
+        }
+    }
+
+    private void requireOutside(String method) {
+        if (platform.isInside()) {
+            throw new IllegalStateException(method
+                    + "() was called by code that the engine is calling (a projection, a filter"
+                    + " or a listener), and would wait for itself: call it on a thread of the application's");
         }
     }
 
@@ -253,11 +301,7 @@ public final class Engine<T> {
      * @throws IllegalStateException if it is called from within
      */
     public boolean close(Duration timeout) {
-        if (platform.isInside()) {
-            throw new IllegalStateException(
-                    "close() was called by code that the engine is calling (a projection, a filter"
-                            + " or a listener), and would wait for itself: call it on a thread of the application's");
-        }
+        requireOutside("close");
         long nanos = Aside.nanos(timeout);
         CompletableFuture<Boolean> end = new CompletableFuture<>();
         CompletableFuture<Boolean> first = closing(end);
@@ -266,7 +310,7 @@ public final class Engine<T> {
         }
         boolean inTime = false;
         try {
-            inTime = stop(platform.nanoTime() + nanos);
+            inTime = closeBy(platform.nanoTime() + nanos);
         } finally {
             end.complete(inTime);
         }
@@ -279,13 +323,13 @@ public final class Engine<T> {
         return first;
     }
 
-    private boolean stop(long deadline) {
+    private boolean closeBy(long deadline) {
         // nobody makes one any more
         LocalNode<T> node = running;
         Future<Void> opener = opening.stop();
         // MUST NOT wait for them first: the node would take new work meanwhile, and have no time left to hand over
         consumers.end();
-        boolean inTime = node == null || node.stop(deadline);
+        boolean inTime = node == null || node.stop(deadline, store.wakes()::stop);
         inTime &= consumers.stop(deadline);
         long left = Math.max(deadline - platform.nanoTime(), PARTING.toNanos());
         inTime &= platform.shutdown(inTime ? Duration.ofNanos(left) : Duration.ZERO);

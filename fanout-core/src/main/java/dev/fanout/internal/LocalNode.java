@@ -30,6 +30,7 @@ import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Wakes;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +75,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final Drives<T> drives;
     private volatile Resources<T> resources;
     private final AtomicBoolean stale = new AtomicBoolean();
+    private final AtomicBoolean stopRequested = new AtomicBoolean();
+    private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
     private volatile boolean cleans;
     private volatile boolean othersAlive = true;
     private volatile boolean listening;
@@ -135,10 +138,23 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         monitoring.signal();
     }
 
-    /** Returns whether everything has ended by that moment. */
-    boolean stop(long deadline) {
-        return new Departure(platform, store.wakes(), membership, heartbeat, reconciler, reconciling, monitoring)
-                .by(deadline);
+    /** Returns whether everything has ended by that moment. The first caller stops the node, and later callers wait for it. */
+    boolean stop(long deadline, Runnable stopListening) {
+        if (stopRequested.getAndSet(true)) {
+            return platform.await(stopped, Math.max(0, deadline - platform.nanoTime())) && stopped.getNow(false);
+        }
+        boolean inTime = false;
+        try {
+            inTime = new Departure(platform, stopListening, membership, heartbeat, reconciler, reconciling, monitoring)
+                    .by(deadline);
+        } finally {
+            stopped.complete(inTime);
+        }
+        return inTime;
+    }
+
+    boolean isStopped() {
+        return stopped.isDone();
     }
 
     private void reconcileSoon() {

@@ -6,6 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the threads of one platform, and knows them. An executor says that it has terminated while its last thread is
@@ -14,6 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class PlatformThreads implements ThreadFactory {
 
     private final String prefix;
+    private final @Nullable ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
     private final AtomicLong count = new AtomicLong();
     private final Set<Thread> made = ConcurrentHashMap.newKeySet();
 
@@ -26,6 +28,8 @@ final class PlatformThreads implements ThreadFactory {
         made.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
         Thread thread = new Thread(task, prefix + count.incrementAndGet());
         thread.setDaemon(true);
+        // Any application thread can trigger a new worker, which would otherwise inherit that thread's class loader.
+        thread.setContextClassLoader(classLoader);
         made.add(thread);
         return thread;
     }

@@ -25,6 +25,10 @@ final class HostWatch {
         this.leaseLength = leaseLength;
     }
 
+    void reset() {
+        observations = Map.of();
+    }
+
     /**
      * Returns the children whose hosts have been absent, or have sent no heartbeat, for the length of a lease. The wait
      * covers a restart, and a process that has stored its children and not yet joined.

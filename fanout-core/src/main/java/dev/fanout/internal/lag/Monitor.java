@@ -117,6 +117,14 @@ public final class Monitor implements Worker {
         return failures;
     }
 
+    /** Forgets earlier readings, so that the time for which the node was stopped does not count as a stall. */
+    public synchronized void reset() {
+        trends.clear();
+        signs.clear();
+        stands.clear();
+        hosts.reset();
+    }
+
     @Override
     public String name() {
         return "lag";
