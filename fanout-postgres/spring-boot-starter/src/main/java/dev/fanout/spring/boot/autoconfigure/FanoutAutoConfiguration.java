@@ -1,42 +1,92 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.autoconfigure;
 
+import dev.fanout.Codec;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.FanoutListener;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.PostgresStoreCustomizer;
+import dev.fanout.spring.boot.internal.FanoutLifecycle;
+import dev.fanout.spring.boot.internal.FanoutProperties;
+import dev.fanout.spring.boot.internal.FanoutRuntimeHints;
+import dev.fanout.spring.boot.internal.ListenerBeans;
+import dev.fanout.spring.boot.internal.PropertyMapping;
+import dev.fanout.spring.boot.internal.UnknownProperties;
 import java.sql.Connection;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.util.ClassUtils;
 
-/** Builds the engine on the application's {@code DataSource}. */
+/**
+ * Builds the engine on the application's {@code DataSource} after the application's migrations, and runs it with the application
+ * context. An application's own {@link Fanout} bean replaces the engine and is started and stopped in the same way.
+ */
 @AutoConfiguration(
         afterName = {
             "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
             "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
         })
 @ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
-@ConditionalOnSingleCandidate(DataSource.class)
+@EnableConfigurationProperties(FanoutProperties.class)
+@Import(DatabaseInitializationDependencyConfigurer.class)
+@ImportRuntimeHints(FanoutRuntimeHints.class)
 public final class FanoutAutoConfiguration {
 
     FanoutAutoConfiguration() {}
 
     @Bean
-    @ConditionalOnMissingBean
+    ListenerBeans fanoutListenerBeans(ObjectProvider<FanoutListener> listeners) {
+        return new ListenerBeans(listeners);
+    }
+
+    /** Several data sources without a primary one fail the start. Backing off would leave projections silently idle. */
+    @Bean
+    @ConditionalOnMissingBean(Fanout.class)
+    @ConditionalOnBean(DataSource.class)
+    @DependsOnDatabaseInitialization
     Fanout<Connection> fanout(
-            DataSource dataSource,
-            ObjectProvider<PostgresStoreCustomizer> storeCustomizers,
-            ObjectProvider<FanoutCustomizer> customizers) {
-        PostgresStore.Builder store = PostgresStore.builder(dataSource);
-        storeCustomizers.orderedStream().forEach(customizer -> customizer.customize(store));
-        FanoutBuilder<Connection> builder = Fanout.builder(store.build());
-        customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
+            ConfigurableApplicationContext context, FanoutProperties properties, ListenerBeans listeners) {
+        UnknownProperties.reject(context.getEnvironment());
+        PostgresStore.Builder store = PostgresStore.builder(context.getBean(DataSource.class));
+        PropertyMapping.apply(properties, store);
+        context.getBeanProvider(PostgresStoreCustomizer.class).orderedStream().forEach(each -> each.customize(store));
+
+        FanoutBuilder<Connection> builder = Fanout.builder(build(store, context));
+        PropertyMapping.apply(properties, builder);
+        context.getBeanProvider(Codec.class).ifAvailable(builder::codec);
+        builder.addListener(listeners.asListener());
+        context.getBeanProvider(FanoutCustomizer.class).orderedStream().forEach(each -> each.customize(builder));
         return builder.build();
+    }
+
+    @Bean
+    @ConditionalOnSingleCandidate(Fanout.class)
+    FanoutLifecycle fanoutLifecycle(
+            Fanout<?> fanout, FanoutProperties properties, ConfigurableApplicationContext context) {
+        return new FanoutLifecycle(fanout, properties, context);
+    }
+
+    /** Worker threads get the context class loader that is current here. It is Tomcat's if a servlet filter needs the engine. */
+    private static PostgresStore build(PostgresStore.Builder store, ConfigurableApplicationContext context) {
+        ClassLoader previous = ClassUtils.overrideThreadContextClassLoader(context.getClassLoader());
+        try {
+            return store.build();
+        } finally {
+            ClassUtils.overrideThreadContextClassLoader(previous);
+        }
     }
 }

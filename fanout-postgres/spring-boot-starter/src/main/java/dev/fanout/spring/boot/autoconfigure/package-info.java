@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Auto-configuration classes and the {@code fanout.*} properties. */
+/** Auto-configuration classes. */
 @NullMarked
 package dev.fanout.spring.boot.autoconfigure;
 

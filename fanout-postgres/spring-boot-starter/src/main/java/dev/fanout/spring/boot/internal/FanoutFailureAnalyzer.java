@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal;
+
+import dev.fanout.StartRefusedException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.boot.diagnostics.FailureAnalyzer;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import org.springframework.util.StringUtils;
+
+/** Reports a refused start or an invalid {@code fanout.*} property as a description and an action. */
+@Order(Ordered.HIGHEST_PRECEDENCE)
+final class FanoutFailureAnalyzer implements FailureAnalyzer {
+
+    /** Bounds the search through a chain of causes, which may be cyclic. */
+    private static final int MAX_CAUSES = 100;
+
+    @Override
+    public @Nullable FailureAnalysis analyze(Throwable failure) {
+        Throwable cause = failure;
+        for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
+            if (cause instanceof StartRefusedException refused) {
+                return refusal(refused);
+            }
+            if (cause instanceof InvalidConfigurationPropertyValueException invalid
+                    && invalid.getName().startsWith("fanout.")) {
+                return new FailureAnalysis(
+                        "Invalid value '" + invalid.getValue() + "' for property " + invalid.getName() + ".",
+                        "Correct " + invalid.getName() + ": " + invalid.getReason(),
+                        invalid);
+            }
+        }
+        return null;
+    }
+
+    /** The last clause of a refusal is usually its remedy. A refusal with a cause ends with the cause's message instead. */
+    private static FailureAnalysis refusal(StartRefusedException refused) {
+        String message = String.valueOf(refused.getMessage());
+        int end =
+                Stream.of(": ", "; ", ". ").mapToInt(message::lastIndexOf).max().orElse(-1);
+        String action = end < 0 || refused.getCause() != null
+                ? "Correct the configuration or the database as described above."
+                : StringUtils.capitalize(message.substring(end + 2));
+        return new FailureAnalysis("fanout cannot start: " + message, action, refused);
+    }
+}

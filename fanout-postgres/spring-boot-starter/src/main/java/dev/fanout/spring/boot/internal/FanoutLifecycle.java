@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal;
+
+import dev.fanout.Fanout;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
+
+/** Starts and stops deliveries with the application context. The engine stays open until its bean is destroyed. */
+public final class FanoutLifecycle implements SmartLifecycle {
+
+    /**
+     * Below the phases of the web server and of message listeners, so requests in flight still see their events applied. Above
+     * the phases of task executors and connection factories, which projections use.
+     */
+    public static final int PHASE = DEFAULT_PHASE - 4096;
+
+    private static final Logger LOG = LoggerFactory.getLogger(FanoutLifecycle.class);
+
+    private final Fanout<?> fanout;
+    private final FanoutProperties properties;
+    private final ConfigurableApplicationContext context;
+    private volatile boolean running;
+
+    /**
+     * Creates the lifecycle.
+     *
+     * @param fanout the engine
+     * @param properties the mode and the shutdown timeout
+     * @param context the context that owns the engine
+     */
+    public FanoutLifecycle(Fanout<?> fanout, FanoutProperties properties, ConfigurableApplicationContext context) {
+        this.fanout = fanout;
+        this.properties = properties;
+        this.context = context;
+    }
+
+    @Override
+    public void start() {
+        if (!properties.appendOnly()) {
+            fanout.start();
+        }
+        running = true;
+    }
+
+    @Override
+    public void stop() {
+        running = false;
+        if (fanout.stop(properties.shutdownTimeout())) {
+            return;
+        }
+        LOG.warn(
+                "deliveries did not stop within fanout.shutdown-timeout={}; unfinished events will be delivered again",
+                properties.shutdownTimeout());
+        if (context.isClosed()) {
+            // Interrupts the handlers now. Otherwise they would run on while the beans that they use are destroyed.
+            fanout.close(Duration.ZERO);
+        }
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+
+    @Override
+    public int getPhase() {
+        return PHASE;
+    }
+}

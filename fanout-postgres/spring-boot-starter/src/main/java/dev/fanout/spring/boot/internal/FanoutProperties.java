@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal;
+
+import dev.fanout.StreamSpec.Partitioner;
+import dev.fanout.WakeMode;
+import dev.fanout.postgres.MigrationMode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.unit.DataSize;
+
+/**
+ * The {@code fanout.*} properties. The parameter descriptions become the configuration metadata, so they are plain text.
+ *
+ * @param enabled Whether to auto-configure fanout.
+ * @param appendOnly Whether this process only appends. It then runs no relay, projection or annotated queue consumer.
+ * @param streams Streams by name. Each has entities, partitions, partitioner, lane and retention.
+ * @param schema Database schema that holds fanout's tables.
+ * @param migration Whether to migrate fanout's schema at startup or only validate it.
+ * @param nodeName Name of this node in logs and views. Random by default.
+ * @param transactionalDeliveries Maximum number of pool connections that transactional projections use at a time. By default
+ *     half of a HikariCP pool, or 4 for another pool.
+ * @param shutdownTimeout Time that running deliveries get to finish when the application context stops.
+ * @param pollInterval Interval at which the relay polls without a notification. Bounds the delay after a lost notification.
+ * @param awakeFor Time for which the relay keeps polling after the last event before it waits for a notification.
+ * @param wakeMode When an append notifies the relay. Use "never" with XA transactions.
+ * @param reconcileInterval Interval at which a node checks which partitions it should run.
+ * @param heartbeatInterval Interval between heartbeats of a node. At most a third of the lease length.
+ * @param leaseLength Time without a heartbeat after which other nodes take over. Between 100ms and one day.
+ * @param slabRecords Maximum number of events that the relay publishes, or a child reads, in one batch.
+ * @param slabBytes Maximum payload size of one batch. A larger event forms a batch of its own.
+ * @param linger Time that a busy child may wait to fill a batch. An idle child never waits.
+ * @param retryBackoff Delay before the first retry. It doubles with each failure, with jitter.
+ * @param retryBackoffCap Maximum delay between retries.
+ * @param payloadBytes Maximum size of a payload with its headers, and of an entity's state.
+ * @param batchBytes Maximum size of all events in one append call. By default a fifth of the maximum heap.
+ * @param handlerTimeout Time after which a call of a projection or filter is interrupted and counts as failed.
+ * @param attempts Number of attempts before an event that fails while others succeed is parked.
+ * @param undecidedFor Time for which a failing event is retried when no other event shows that the projection works.
+ * @param streamRetention Time for which published events stay available to lagging children, unless the stream sets its own.
+ * @param retentionFloor Shortest retention that a stream may declare. Lower it only in tests.
+ * @param memoryBytes Maximum size of the events that a node keeps in memory for all children.
+ * @param lag Thresholds that classify a lag.
+ */
+@ConfigurationProperties("fanout")
+public record FanoutProperties(
+        @DefaultValue("true") boolean enabled,
+        @DefaultValue("false") boolean appendOnly,
+        @DefaultValue Map<String, Stream> streams,
+        @DefaultValue("fanout") String schema,
+        @DefaultValue("migrate") MigrationMode migration,
+        @Nullable String nodeName,
+        @Nullable Integer transactionalDeliveries,
+        @DefaultValue("30s") Duration shutdownTimeout,
+        @DefaultValue("1s") Duration pollInterval,
+        @DefaultValue("100ms") Duration awakeFor,
+        @DefaultValue("adaptive") WakeMode wakeMode,
+        @DefaultValue("1s") Duration reconcileInterval,
+        @DefaultValue("2s") Duration heartbeatInterval,
+        @DefaultValue("10s") Duration leaseLength,
+        @DefaultValue("4096") int slabRecords,
+        @DefaultValue("4MB") DataSize slabBytes,
+        @DefaultValue("25ms") Duration linger,
+        @DefaultValue("1s") Duration retryBackoff,
+        @DefaultValue("1m") Duration retryBackoffCap,
+        @DefaultValue("1MB") DataSize payloadBytes,
+        @Nullable DataSize batchBytes,
+        @DefaultValue("1m") Duration handlerTimeout,
+        @DefaultValue("5") int attempts,
+        @DefaultValue("15m") Duration undecidedFor,
+        @DefaultValue("7d") Duration streamRetention,
+        @DefaultValue("1h") Duration retentionFloor,
+        @DefaultValue("256MB") DataSize memoryBytes,
+        @DefaultValue Lag lag) {
+
+    /**
+     * A stream. Only its retention can change after the first start.
+     *
+     * @param entities Entity types whose events the stream carries.
+     * @param partitions Number of partitions, from 1 to 1024.
+     * @param partitioner Whether events are partitioned by entity or by tenant.
+     * @param lane Outbox lane, from 0 to 7. Each lane has its own relay.
+     * @param retention Time for which published events stay available. By default fanout.stream-retention.
+     */
+    public record Stream(
+            @DefaultValue List<String> entities,
+            @DefaultValue("1") int partitions,
+            @DefaultValue("entity") Partitioner partitioner,
+            @DefaultValue("0") int lane,
+            @Nullable Duration retention) {}
+
+    /**
+     * Thresholds that classify a lag.
+     *
+     * @param late Age of the oldest waiting event at which a lag counts as a burst.
+     * @param stuck Time for which such a lag may fail to shrink before it counts as stuck.
+     */
+    public record Lag(
+            @DefaultValue("30s") Duration late,
+            @DefaultValue("1m") Duration stuck) {}
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal;
+
+import dev.fanout.FanoutBuilder;
+import dev.fanout.LagLimits;
+import dev.fanout.Settings;
+import dev.fanout.StreamSpec;
+import dev.fanout.postgres.PostgresStore;
+import java.time.Duration;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
+import org.springframework.util.unit.DataSize;
+
+/** Applies the properties to the builders. When a builder rejects a value, the exception names the property. */
+public final class PropertyMapping {
+
+    private PropertyMapping() {}
+
+    /**
+     * Configures the store.
+     *
+     * @param from the properties
+     * @param store the builder of the store
+     */
+    public static void apply(FanoutProperties from, PostgresStore.Builder store) {
+        store.migration(from.migration());
+        new Target<>(store)
+                .set("schema", from.schema(), PostgresStore.Builder::schema)
+                .set(
+                        "transactional-deliveries",
+                        from.transactionalDeliveries(),
+                        PostgresStore.Builder::transactionalDeliveries);
+    }
+
+    /**
+     * Configures the engine.
+     *
+     * @param from the properties
+     * @param builder the builder of the engine
+     */
+    public static void apply(FanoutProperties from, FanoutBuilder<?> builder) {
+        if (from.shutdownTimeout().isNegative()) {
+            throw invalid("shutdown-timeout", from.shutdownTimeout(), "use zero or more");
+        }
+        builder.settings(settings(from)).lagLimits(lagLimits(from));
+        new Target<>(builder).set("node-name", from.nodeName(), FanoutBuilder::nodeName);
+        from.streams().forEach((name, stream) -> {
+            StreamSpec spec = stream(name, stream);
+            builder.stream(name, unused -> spec);
+        });
+    }
+
+    static Settings settings(FanoutProperties from) {
+        // Settings compares lease and heartbeat after each change. The shortest heartbeat fits every lease.
+        return new Target<>(Settings.defaults().heartbeatInterval(Duration.ofMillis(1)))
+                .set("lease-length", from.leaseLength(), Settings::leaseLength)
+                .set("heartbeat-interval", from.heartbeatInterval(), PropertyMapping::heartbeatInterval)
+                .set("poll-interval", from.pollInterval(), Settings::pollInterval)
+                .set("awake-for", from.awakeFor(), Settings::awakeFor)
+                .set("wake-mode", from.wakeMode(), Settings::wakeMode)
+                .set("reconcile-interval", from.reconcileInterval(), Settings::reconcileInterval)
+                .set("slab-records", from.slabRecords(), Settings::slabRecords)
+                .set("slab-bytes", from.slabBytes(), (to, size) -> to.slabBytes(intBytes(size)))
+                .set("linger", from.linger(), Settings::linger)
+                .set("retry-backoff", from.retryBackoff(), Settings::retryBackoff)
+                .set("retry-backoff-cap", from.retryBackoffCap(), Settings::retryBackoffCap)
+                .set("payload-bytes", from.payloadBytes(), (to, size) -> to.payloadBytes(intBytes(size)))
+                .set("batch-bytes", from.batchBytes(), (to, size) -> to.batchBytes(size.toBytes()))
+                .set("handler-timeout", from.handlerTimeout(), Settings::handlerTimeout)
+                .set("attempts", from.attempts(), Settings::attempts)
+                .set("undecided-for", from.undecidedFor(), Settings::undecidedFor)
+                .set("stream-retention", from.streamRetention(), Settings::streamRetention)
+                .set("retention-floor", from.retentionFloor(), Settings::retentionFloor)
+                .set("memory-bytes", from.memoryBytes(), (to, size) -> to.memoryBytes(size.toBytes()))
+                .get();
+    }
+
+    static LagLimits lagLimits(FanoutProperties from) {
+        return new Target<>(LagLimits.defaults())
+                .set("lag.late", from.lag().late(), LagLimits::late)
+                .set("lag.stuck", from.lag().stuck(), LagLimits::stuck)
+                .get();
+    }
+
+    static StreamSpec stream(String name, FanoutProperties.Stream from) {
+        String key = "streams." + name;
+        return new Target<>(StreamSpec.named("unnamed"))
+                .set(key, name, (unnamed, value) -> StreamSpec.named(value))
+                .set(key + ".entities", from.entities(), (to, types) -> to.entities(types.toArray(String[]::new)))
+                .set(key + ".partitions", from.partitions(), StreamSpec::partitions)
+                .set(key + ".partitioner", from.partitioner(), StreamSpec::partitioner)
+                .set(key + ".lane", from.lane(), StreamSpec::lane)
+                .set(key + ".retention", from.retention(), StreamSpec::retention)
+                .get();
+    }
+
+    private static Settings heartbeatInterval(Settings to, Duration interval) {
+        if (interval.compareTo(to.leaseLength().dividedBy(3)) > 0) {
+            throw new IllegalArgumentException("use at most a third of fanout.lease-length, which is "
+                    + to.leaseLength().toMillis() + "ms, so that the lease survives a lost heartbeat");
+        }
+        return to.heartbeatInterval(interval);
+    }
+
+    private static int intBytes(DataSize size) {
+        if (size.toBytes() <= 0 || size.toBytes() > Integer.MAX_VALUE) {
+            throw new IllegalArgumentException("use more than zero and less than 2GB");
+        }
+        return (int) size.toBytes();
+    }
+
+    private static InvalidConfigurationPropertyValueException invalid(
+            String key, Object value, @Nullable String reason) {
+        return new InvalidConfigurationPropertyValueException("fanout." + key, value, reason);
+    }
+
+    /** A builder, or an immutable value with withers. */
+    private static final class Target<T> {
+
+        private T target;
+
+        Target(T target) {
+            this.target = target;
+        }
+
+        /** Does nothing for a null value. */
+        <V> Target<T> set(String key, @Nullable V value, BiFunction<T, V, T> setter) {
+            if (value != null) {
+                try {
+                    target = setter.apply(target, value);
+                } catch (IllegalArgumentException rejected) {
+                    throw invalid(key, value, rejected.getMessage());
+                }
+            }
+            return this;
+        }
+
+        T get() {
+            return target;
+        }
+    }
+}
