@@ -125,6 +125,9 @@ public final class Append {
      * Carries the version of the application's own row. It must only grow per entity and may leave gaps (JPA's
      * {@code @Version}: flush first); an append that would not raise it is refused as a conflict.
      *
+     * <p>JPA does not raise its version on an update that changes nothing, on a delete, or between two appends. In those
+     * cases omit the source version, and flush and lock the row before the append.
+     *
      * @param version the application's version
      * @return the append
      */

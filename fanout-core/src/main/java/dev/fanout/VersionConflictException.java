@@ -27,11 +27,25 @@ public final class VersionConflictException extends FanoutException {
      * @param what which version it is about: {@code version} or {@code source version}
      */
     public VersionConflictException(EntityRef entity, long expected, long actual, String what) {
-        super("conflict on " + entity + ": expected " + what + " " + expected + ", actual " + what + " " + actual
-                + "; nothing was appended. Roll back, read the entity again and retry");
+        super("conflict on " + entity + ": " + describe(expected, actual, what));
         this.entity = Objects.requireNonNull(entity, "entity");
         this.expected = expected;
         this.actual = actual;
+    }
+
+    private static String describe(long expected, long actual, String what) {
+        String retry = "; nothing was appended. Roll back, read the entity again and retry";
+        if (!"source version".equals(what)) {
+            return "expected " + what + " " + expected + ", actual " + what + " " + actual + retry;
+        }
+        if (expected != actual) {
+            return "source version " + expected + " is older than the stored source version " + actual + retry;
+        }
+        return "source version " + expected + " was already appended, and each append must raise it; nothing was"
+                + " appended. If another transaction changed the row, roll back and retry. JPA does not raise @Version"
+                + " before a flush, on an update that changes nothing, on a delete or between two appends: there,"
+                + " omit sourceVersion, and flush and lock the row before the append (in Spring Boot,"
+                + " EventAppender.appendFor does both)";
     }
 
     /**
