@@ -104,6 +104,7 @@
     <!-- 1.9 needs Maven 3.9 -->
     <plugin.flatten.version>1.7.3</plugin.flatten.version>
     <plugin.install.version>3.1.4</plugin.install.version>
+    <plugin.invoker.version>3.9.1</plugin.invoker.version>
     <plugin.japicmp.version>0.27.0</plugin.japicmp.version>
     <plugin.jar.version>3.5.1</plugin.jar.version>
     <plugin.javadoc.version>3.12.0</plugin.javadoc.version>
@@ -498,6 +499,7 @@
       <id>long</id>
       <modules>
         <module>fanout-postgres/spring-boot-starter/boot4-tests</module>
+        <module>fanout-postgres/spring-boot-starter/host-tests</module>
       </modules>
       <properties>
         <groups>long</groups>

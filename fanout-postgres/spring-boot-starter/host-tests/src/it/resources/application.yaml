@@ -1,0 +1,3 @@
+fanout.streams.orders.entities: order
+server.address: 127.0.0.1
+server.port: 0

@@ -1,0 +1,1 @@
+create table custom_location (id int);

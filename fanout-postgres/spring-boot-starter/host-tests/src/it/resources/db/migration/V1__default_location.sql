@@ -1,0 +1,1 @@
+create table default_location (id int);
