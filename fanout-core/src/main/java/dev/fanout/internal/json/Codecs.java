@@ -2,6 +2,7 @@
 package dev.fanout.internal.json;
 
 import dev.fanout.Codec;
+import dev.fanout.CodecException;
 import dev.fanout.StartRefusedException;
 import java.util.ArrayList;
 import java.util.Date;
@@ -52,8 +53,13 @@ public final class Codecs {
     }
 
     private static void probe(Codec codec) {
-        Probe probe = codec.decode("{\"number\":1,\"constant\":\"DAYS\",\"dates\":{\"a\":[0]}}", Probe.class);
-        codec.encode(probe);
+        try {
+            Probe probe = codec.decode("{\"number\":1,\"constant\":\"DAYS\",\"dates\":{\"a\":[0]}}", Probe.class);
+            codec.encode(probe);
+        } catch (CodecException e) {
+            // Only linkage matters. A native image, for example, has no reflection data for the probe.
+            LOG.debug("Jackson links, but cannot map the probe", e);
+        }
     }
 
     /**

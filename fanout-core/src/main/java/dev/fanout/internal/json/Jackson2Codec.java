@@ -7,13 +7,17 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.time.Month;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +38,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     private static ObjectMapper defaultMapper() {
         ObjectMapper mapper = JsonMapper.builder()
                 .findAndAddModules()
+                .addModule(new SimpleModule("fanout-month").addDeserializer(Month.class, new MonthDeserializer()))
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
                 .build();
@@ -42,6 +47,22 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         mapper.configOverride(OffsetDateTime.class).setFormat(text);
         mapper.configOverride(ZonedDateTime.class).setFormat(text);
         return mapper;
+    }
+
+    /** Jackson 3 writes March as 3, which Jackson 2 would read as the constant at index 3, April. */
+    private static final class MonthDeserializer extends JsonDeserializer<Month> {
+
+        @Override
+        public Month deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+            String text = parser.getText();
+            for (Month month : Month.values()) {
+                if (month.name().equals(text)
+                        || String.valueOf(month.getValue()).equals(text)) {
+                    return month;
+                }
+            }
+            throw context.weirdStringException(text, Month.class, "not one of the values accepted for Enum class");
+        }
     }
 
     static Codec of(Object mapper) {

@@ -171,6 +171,9 @@ public final class DirectConnections {
                 return hikari;
             }
             return pool.isWrapperFor(HikariDataSource.class) ? pool.unwrap(HikariDataSource.class) : null;
+        } catch (NoClassDefFoundError absent) {
+            // An application with another pool excludes HikariCP, because Spring Boot would prefer it.
+            return null;
         } catch (SQLException | RuntimeException e) {
             // A routing data source throws if it has no target for the current thread.
             LOG.debug("{} does not tell what it wraps", pool.getClass().getName(), e);

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
+import java.time.Month;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
 import java.util.Date;
@@ -67,6 +68,7 @@ class CodecCoexistenceTest {
 
         for (Codec reader : defaults) {
             assertThat(reader.decode(writer.encode(times), Times.class)).isEqualTo(times);
+            assertThat(reader.decode(writer.encode(Month.MARCH), Month.class)).isEqualTo(Month.MARCH);
             assertThat(reader.decode("1583037930.000000000", OffsetDateTime.class))
                     .isEqualTo(OffsetDateTime.parse("2020-03-01T04:45:30Z"));
         }
