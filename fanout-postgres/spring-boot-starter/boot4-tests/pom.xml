@@ -84,6 +84,11 @@
       <artifactId>micrometer-tracing-bridge-otel</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-micrometer-tracing</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -3,6 +3,7 @@ package dev.fanout;
 
 import dev.fanout.internal.Engine;
 import dev.fanout.internal.Given;
+import dev.fanout.internal.Interceptors;
 import dev.fanout.internal.StoredChildren;
 import dev.fanout.internal.StoredQueue;
 import dev.fanout.internal.StoredRebuilds;
@@ -119,12 +120,23 @@ public final class Fanout<T> implements AutoCloseable {
      * @throws AppendRefusedException if it can't be appended as asked, or there is no live transaction that can write
      */
     public List<Appended> append(T tx, List<Append> batch) {
-        AppendPlan plan = AppendPlan.of(
-                Given.complete("batch", batch),
+        List<Append> appends = Given.complete("batch", batch);
+        Interceptors interceptors = engine.parts().interceptors();
+        return interceptors.isEmpty()
+                ? write(tx, plan(tx, appends))
+                : interceptors.append(appends, extended -> plan(tx, extended), plan -> write(tx, plan));
+    }
+
+    private AppendPlan plan(T tx, List<Append> batch) {
+        return AppendPlan.of(
+                batch,
                 engine.routes(tx, batch),
                 engine.parts().codec(),
                 engine.parts().settings(),
                 engine.store().platform());
+    }
+
+    private List<Appended> write(T tx, AppendPlan plan) {
         List<Appended> appended = plan.appended(engine.store().appends().append(tx, plan.inLockOrder()));
         engine.appended(false);
         return appended;

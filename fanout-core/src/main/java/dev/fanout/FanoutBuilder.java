@@ -143,6 +143,18 @@ public final class FanoutBuilder<T> {
     }
 
     /**
+     * Adds an interceptor around appends and around calls of projections and queue handlers. The first one added is the
+     * outermost.
+     *
+     * @param interceptor the interceptor; there are none by default
+     * @return this builder
+     */
+    public FanoutBuilder<T> interceptor(FanoutInterceptor interceptor) {
+        parts.interceptor(Objects.requireNonNull(interceptor, "interceptor"));
+        return this;
+    }
+
+    /**
      * Names this node, for people.
      *
      * @param name the name; random if never called

@@ -86,7 +86,16 @@ final class Drives<T> {
         ChildSpec<T> copy = Copy.of(spec, child.attachment().generation());
         Supplier<Passing> way =
                 () -> Way.whole(spec, parts, roster, layout.get()).passing();
-        return new Drive<>(copy, parts.passing(spec), way, new Health(), routing(spec), lines, child.incarnation());
+        return new Drive<>(
+                copy,
+                parts.passing(spec),
+                way,
+                new Health(),
+                routing(spec),
+                lines,
+                child.incarnation(),
+                InterceptedCalls.child(parts.interceptors(), copy, false),
+                InterceptedCalls.child(parts.interceptors(), copy, true));
     }
 
     /** What a child publishes is in the outbox when the step is written: the relay here need not be told by the database. */

@@ -4,6 +4,7 @@ package dev.fanout.internal;
 import dev.fanout.ChildSpec;
 import dev.fanout.Codec;
 import dev.fanout.Event;
+import dev.fanout.FanoutInterceptor;
 import dev.fanout.FanoutListener;
 import dev.fanout.LagLimits;
 import dev.fanout.Payload;
@@ -39,6 +40,7 @@ public final class EngineBuilder<T> {
     private final Map<String, Predicate<Event>> filters = new LinkedHashMap<>();
     private final Map<String, Function<Payload, Predicate<Event>>> instanceFilters = new LinkedHashMap<>();
     private final List<FanoutListener> addedListeners = new ArrayList<>();
+    private final List<FanoutInterceptor> interceptors = new ArrayList<>();
     private Settings settings = Settings.defaults();
     private LagLimits lagLimits = LagLimits.defaults();
     private @Nullable Codec codec;
@@ -152,6 +154,15 @@ public final class EngineBuilder<T> {
     }
 
     /**
+     * Adds an interceptor.
+     *
+     * @param value the interceptor
+     */
+    public void interceptor(FanoutInterceptor value) {
+        interceptors.add(value);
+    }
+
+    /**
      * Sets the node's name.
      *
      * @param value the name
@@ -175,6 +186,7 @@ public final class EngineBuilder<T> {
         String name = nodeName != null
                 ? nodeName
                 : "node-" + Long.toHexString(store.platform().random());
+        WarningThrottle warnings = new WarningThrottle(store.platform()::nanoTime);
         Parts<T> parts = new Parts<>(
                 List.copyOf(streams.values()),
                 List.copyOf(children.values()),
@@ -186,7 +198,8 @@ public final class EngineBuilder<T> {
                 chosen,
                 SafeListener.of(listener, addedListeners),
                 name,
-                new WarningThrottle(store.platform()::nanoTime));
+                warnings,
+                new Interceptors(interceptors, warnings));
         children.values().forEach(parts::passing);
         return new Engine<>(store, parts);
     }

@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param listener who hears of everything
  * @param nodeName this node's name, for people
  * @param warnings limits warnings that can occur once per entity
+ * @param interceptors runs around appends and calls of user code
  * @param <T> the transaction handle of the store
  */
 public record Parts<T>(
@@ -53,7 +54,8 @@ public record Parts<T>(
         Codec codec,
         FanoutListener listener,
         String nodeName,
-        WarningThrottle warnings) {
+        WarningThrottle warnings,
+        Interceptors interceptors) {
 
     /** Copies the collections. */
     public Parts {

@@ -207,7 +207,8 @@ public final class StoredQueue implements Queue {
             // again
             LOG.info("queue={} the database can't be reached; the consumer begins when it can", name);
         }
-        return engine.consumers().consume(name, spec);
+        return engine.consumers()
+                .consume(name, InterceptedCalls.consumer(engine.parts().interceptors(), name, spec));
     }
 
     @Override

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param routing how records go on to the child stream; null for anything else
  * @param lines into whose lines events are put; null for anything but a queue
  * @param incarnation which life of the database delivers
+ * @param called holds the projection to call: that of the spec, within any interceptors
+ * @param calledFromHistory the same for events that are read from the history
  */
 public record Drive<T>(
         ChildSpec<T> spec,
@@ -32,11 +34,25 @@ public record Drive<T>(
         Health health,
         @Nullable Routing routing,
         Delivery.@Nullable Maker lines,
-        int incarnation) {
+        int incarnation,
+        ChildSpec<T> called,
+        ChildSpec<T> calledFromHistory) {
+
+    /** Creates a drive without interceptors. */
+    Drive(
+            ChildSpec<T> spec,
+            Passing passing,
+            Supplier<Passing> way,
+            Health health,
+            @Nullable Routing routing,
+            Delivery.@Nullable Maker lines,
+            int incarnation) {
+        this(spec, passing, way, health, routing, lines, incarnation, spec, spec);
+    }
 
     /** The same for the history, whose events have passed no parent. */
     public Drive<T> filling() {
-        return new Drive<>(spec, way.get(), way, health, null, null, incarnation);
+        return new Drive<>(spec, way.get(), way, health, null, null, incarnation, calledFromHistory, calledFromHistory);
     }
 
     boolean latestOnly() {
@@ -57,10 +73,10 @@ public record Drive<T>(
         if (routing != null) {
             return Delivery.forward();
         }
-        Projection foreign = spec.projection();
+        Projection foreign = called.projection();
         if (foreign == null) {
             return new TransactionalDelivery<>(
-                    name, Objects.requireNonNull(spec.transactional()), handler, sources.cursors(), platform);
+                    name, Objects.requireNonNull(called.transactional()), handler, sources.cursors(), platform);
         }
         return new ForeignDelivery<>(foreign, spec.concurrency(), handler, owned, platform);
     }

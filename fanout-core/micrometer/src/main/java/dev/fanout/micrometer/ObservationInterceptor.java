@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.micrometer;
+
+import dev.fanout.Append;
+import dev.fanout.Appended;
+import dev.fanout.Event;
+import dev.fanout.FanoutException;
+import dev.fanout.FanoutInterceptor;
+import dev.fanout.Outcome;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Observes appends and deliveries. With Micrometer Tracing's handlers in the registry, an append stores its trace context
+ * in the events' headers, and each delivery continues that trace.
+ *
+ * <pre>{@code
+ * Fanout.builder(store)
+ *         .interceptor(new ObservationInterceptor(observationRegistry))
+ *         .interceptor(FanoutInterceptor.mdc())
+ * }</pre>
+ *
+ * <p>Rebuilds and fills from the history are not observed, because they would add a span to every old trace.
+ *
+ * @see AppendConvention
+ * @see ProcessConvention
+ */
+public final class ObservationInterceptor implements FanoutInterceptor {
+
+    private static final AppendConvention APPEND = new AppendConvention();
+    private static final ProcessConvention PROCESS = new ProcessConvention();
+
+    private final ObservationRegistry registry;
+
+    /**
+     * Creates the interceptor.
+     *
+     * @param registry the registry that receives the observations
+     */
+    public ObservationInterceptor(ObservationRegistry registry) {
+        this.registry = Objects.requireNonNull(registry, "registry");
+    }
+
+    @Override
+    public @Nullable Scope beforeAppend(List<Append> batch) {
+        if (registry.isNoop()) {
+            return null;
+        }
+        AppendContext context = new AppendContext(batch);
+        return new ObservationScope(Observation.start(null, APPEND, () -> context, registry)) {
+            @Override
+            public Map<String, String> headers(Append append) {
+                return context.headersFor(append);
+            }
+
+            @Override
+            public void appended(List<Appended> results) {
+                context.setResults(results);
+            }
+        };
+    }
+
+    @Override
+    public @Nullable Scope beforeDelivery(Delivery delivery) {
+        if (registry.isNoop()
+                || delivery.fromHistory()
+                || delivery.events().stream().allMatch(Event::replayed)) {
+            return null;
+        }
+        ProcessContext context = new ProcessContext(delivery);
+        return new ObservationScope(Observation.start(null, PROCESS, () -> context, registry)) {
+            @Override
+            public void delivered(List<Outcome> outcomes) {
+                context.setOutcomes(outcomes);
+                Outcome outcome = context.outcome();
+                if (outcome instanceof Outcome.Failed failure) {
+                    failed(failure.cause());
+                } else if (outcome instanceof Outcome.Park park) {
+                    failed(new FanoutException("parked: " + park.why()));
+                } else if (outcome instanceof Outcome.Unknown unknown) {
+                    failed(new FanoutException("unknown event: " + unknown.why()));
+                }
+            }
+        };
+    }
+
+    /** Keeps a started observation current on this thread, so that nested observations become its children. */
+    private static class ObservationScope implements Scope {
+
+        private final Observation observation;
+        private final Observation.Scope current;
+
+        ObservationScope(Observation observation) {
+            this.observation = observation;
+            try {
+                this.current = observation.openScope();
+            } catch (RuntimeException | Error failure) {
+                observation.stop();
+                throw failure;
+            }
+        }
+
+        @Override
+        public void failed(Throwable failure) {
+            observation.error(failure);
+        }
+
+        @Override
+        public void close() {
+            try {
+                current.close();
+            } finally {
+                observation.stop();
+            }
+        }
+    }
+}

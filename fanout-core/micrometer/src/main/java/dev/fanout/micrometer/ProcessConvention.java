@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.micrometer;
+
+import dev.fanout.Event;
+import dev.fanout.Outcome;
+import io.micrometer.common.KeyValues;
+import io.micrometer.observation.GlobalObservationConvention;
+import io.micrometer.observation.Observation;
+import java.util.List;
+
+/**
+ * Names the observation {@code fanout.process} and its span {@code process <stream or queue>}, after OpenTelemetry's
+ * messaging conventions. To change names or keys, register a subclass with the {@code ObservationRegistry}; in Spring
+ * Boot, declare it as a bean.
+ */
+public class ProcessConvention implements GlobalObservationConvention<ProcessContext> {
+
+    /** Creates the convention. */
+    public ProcessConvention() {}
+
+    @Override
+    public boolean supportsContext(Observation.Context context) {
+        return context instanceof ProcessContext;
+    }
+
+    @Override
+    public String getName() {
+        return "fanout.process";
+    }
+
+    @Override
+    public String getContextualName(ProcessContext context) {
+        return "process " + context.getDelivery().source();
+    }
+
+    @Override
+    public KeyValues getLowCardinalityKeyValues(ProcessContext context) {
+        return MessagingKeys.operation("process", context.getDelivery().source())
+                .and("messaging.consumer.group.name", context.getDelivery().child())
+                .and("fanout.outcome", outcome(context));
+    }
+
+    @Override
+    public KeyValues getHighCardinalityKeyValues(ProcessContext context) {
+        List<Event> events = context.getDelivery().events();
+        KeyValues keys = MessagingKeys.call(context, events.size());
+        if (events.size() > 1) {
+            return keys;
+        }
+        Event event = events.get(0);
+        return keys.and(MessagingKeys.MESSAGE_ID, event.id().toString())
+                .and(MessagingKeys.ENTITY, event.entity().toString())
+                .and(MessagingKeys.EVENT_TYPE, event.type());
+    }
+
+    private static String outcome(ProcessContext context) {
+        Outcome outcome = context.outcome();
+        if (outcome instanceof Outcome.Done) {
+            return "applied";
+        } else if (outcome instanceof Outcome.Skip) {
+            return "skipped";
+        } else if (outcome instanceof Outcome.Retry) {
+            return "retry";
+        } else if (outcome instanceof Outcome.Park) {
+            return "parked";
+        } else if (outcome instanceof Outcome.Unknown) {
+            return "unknown";
+        }
+        return context.getError() == null ? "none" : "failed";
+    }
+}

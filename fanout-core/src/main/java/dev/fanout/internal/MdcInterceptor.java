@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.FanoutInterceptor;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.MDC;
+
+/** Implements {@link FanoutInterceptor#mdc()}. */
+public final class MdcInterceptor implements FanoutInterceptor {
+
+    private static final String CHILD = "fanout.child";
+    private static final String ENTITY = "fanout.entity";
+    private static final String EVENT = "fanout.event";
+
+    /** Creates the interceptor. */
+    public MdcInterceptor() {}
+
+    @Override
+    public Scope beforeDelivery(Delivery delivery) {
+        List<Event> events = delivery.events();
+        EntityRef first = events.get(0).entity();
+        boolean oneEntity = events.stream().allMatch(event -> event.entity().equals(first));
+        String child = replace(CHILD, delivery.child());
+        // EntityRef.toString escapes the id, which may contain line breaks.
+        String entity = replace(ENTITY, oneEntity ? first.toString() : null);
+        String event = replace(EVENT, events.size() == 1 ? events.get(0).id().toString() : null);
+        return () -> {
+            replace(CHILD, child);
+            replace(ENTITY, entity);
+            replace(EVENT, event);
+        };
+    }
+
+    private static @Nullable String replace(String key, @Nullable String value) {
+        String previous = MDC.get(key);
+        if (value == null) {
+            MDC.remove(key);
+        } else {
+            MDC.put(key, value);
+        }
+        return previous;
+    }
+}
