@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot;
+
+import dev.fanout.spring.boot.internal.handlers.HandlerHints;
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.springframework.aot.hint.annotation.Reflective;
+import org.springframework.stereotype.Component;
+
+/**
+ * Declares a bean as a consumer of a queue. On a class it also makes the class a component. On a {@code @Bean} method it applies to
+ * the returned bean.
+ *
+ * <pre>
+ * &#64;FanoutConsumer(queue = "emails", stream = "orders", concurrency = "4")
+ * class Emails {
+ *     &#64;OnEvent("order.placed")
+ *     void confirm(OrderPlaced payload) {
+ *         mailer.send(payload.customer());
+ *     }
+ * }
+ * </pre>
+ *
+ * <p>The bean either has {@link OnEvent} methods or implements {@link dev.fanout.ConsumerSpec.Handler}. It handles each item at
+ * least once, outside any transaction of the engine. The consumer starts and stops with the application context, and does not run
+ * in append-only mode.
+ *
+ * <p>By default the starter registers one instance that receives the bean's event types for the default tenant. To consume
+ * instances that the application registers, set {@link #instance()} to {@link #ALL_INSTANCES}.
+ *
+ * <p>Every string attribute accepts <code>${...}</code> placeholders.
+ */
+@Documented
+@Target({ElementType.TYPE, ElementType.METHOD})
+@Retention(RetentionPolicy.RUNTIME)
+@Component
+@Reflective(HandlerHints.class)
+public @interface FanoutConsumer {
+
+    /** The {@link #instance()} that consumes every instance of every tenant and registers none. */
+    String ALL_INSTANCES = "*";
+
+    /**
+     * The queue to consume.
+     *
+     * @return the name of the child
+     */
+    String queue();
+
+    /**
+     * The stream that feeds the queue. Setting it declares the queue.
+     *
+     * @return the name of a declared stream, or empty if the queue is declared elsewhere
+     */
+    String stream() default "";
+
+    /**
+     * How long after its publication an event is enqueued. Requires {@link #stream()}.
+     *
+     * @return a duration such as {@code 30s} or {@code PT15M}
+     */
+    String delay() default "0s";
+
+    /**
+     * The instance to register and consume. Each start overwrites its options with those of this annotation.
+     *
+     * @return the instance's id, or {@link #ALL_INSTANCES}
+     */
+    String instance() default "default";
+
+    /**
+     * The tenant of the instance. An instance receives no events of other tenants.
+     *
+     * @return the tenant, or empty for the default tenant
+     */
+    String tenant() default "";
+
+    /**
+     * A declarative filter for the instance. If the bean has {@link OnEvent} methods, they select the types and the filter adds only
+     * payload conditions.
+     *
+     * @return text for {@link dev.fanout.Filter#parse}, or empty for none
+     */
+    String filter() default "";
+
+    /**
+     * Whether a new instance starts at the oldest retained record instead of the tail.
+     *
+     * @return true to start at the oldest retained record
+     */
+    boolean fromBeginning() default false;
+
+    /**
+     * How many items this process handles at a time.
+     *
+     * @return 1 to 1,000
+     */
+    String concurrency() default "1";
+
+    /**
+     * How many items of the instance all processes together may claim at a time.
+     *
+     * @return 1 to 10,000, or empty for the value of {@link #concurrency()}
+     */
+    String inFlight() default "";
+
+    /**
+     * How long after a process dies its items are redelivered. The consumer renews the lease while a handler runs.
+     *
+     * @return a duration of at most one day
+     */
+    String lease() default "30s";
+}

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot;
+
+import dev.fanout.spring.boot.internal.handlers.HandlerHints;
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.springframework.aot.hint.annotation.Reflective;
+import org.springframework.stereotype.Component;
+
+/**
+ * Declares a bean as a projection of a stream. On a class it also makes the class a component. On a {@code @Bean} method it applies
+ * to the returned bean.
+ *
+ * <pre>
+ * &#64;FanoutProjection(name = "order-view", stream = "orders", transactional = true)
+ * class OrderView {
+ *     &#64;OnEvent("order.placed")
+ *     void placed(OrderPlaced payload, Event event) {
+ *         jdbc.update("insert into order_view ...");
+ *     }
+ * }
+ * </pre>
+ *
+ * <p>The bean either has {@link OnEvent} methods, or implements {@link dev.fanout.Projection} or {@link
+ * dev.fanout.TransactionalProjection}. It may also implement {@link dev.fanout.Generations}. The engine calls the bean through its
+ * Spring proxy, from one thread per partition, so the bean must be thread-safe.
+ *
+ * <p>Every string attribute accepts <code>${...}</code> placeholders.
+ */
+@Documented
+@Target({ElementType.TYPE, ElementType.METHOD})
+@Retention(RetentionPolicy.RUNTIME)
+@Component
+@Reflective(HandlerHints.class)
+public @interface FanoutProjection {
+
+    /**
+     * The name of the child. The cursor is stored under this name, so a new name starts a new projection.
+     *
+     * @return the name
+     */
+    String name();
+
+    /**
+     * The stream to read.
+     *
+     * @return the name of a declared stream
+     */
+    String stream();
+
+    /**
+     * Whether the bean runs in the transaction that moves the cursor, so that its database writes happen exactly once. Otherwise
+     * delivery is at least once. A bean that implements only {@link dev.fanout.TransactionalProjection} is always transactional.
+     *
+     * @return true to run in the delivery's transaction
+     */
+    boolean transactional() default false;
+
+    /**
+     * Whether the external store compares {@link dev.fanout.Event#gateVersion()} and rejects older writes. Not for a transactional
+     * projection.
+     *
+     * @return true if the store compares versions
+     * @see dev.fanout.ChildSpec#selfGated
+     */
+    boolean selfGated() default false;
+
+    /**
+     * A declarative filter, such as <code>{"where": {"payload.country": "DE"}}</code>. If the bean has {@link OnEvent} methods, they
+     * select the types and the filter adds only payload conditions.
+     *
+     * @return text for {@link dev.fanout.Filter#parse}, or empty for none
+     */
+    String filter() default "";
+
+    /**
+     * A filter function that events must also pass.
+     *
+     * @return a name registered with {@link dev.fanout.FanoutBuilder#filter} in a {@link FanoutCustomizer}, or empty for none
+     */
+    String filterFunction() default "";
+
+    /**
+     * How long after its publication an event is delivered. The delay is stored when the child is first attached.
+     *
+     * @return a duration such as {@code 30s} or {@code PT15M}
+     * @see dev.fanout.ChildSpec#delay(java.time.Duration)
+     */
+    String delay() default "0s";
+
+    /**
+     * How many entities of one partition are handled at a time. Not for a transactional projection.
+     *
+     * @return 1 to 256
+     */
+    String concurrency() default "1";
+
+    /**
+     * Whether to deliver only the newest event of each entity in a batch. Every event must then carry the entity's whole state.
+     *
+     * @return true to skip superseded events
+     */
+    boolean latestOnly() default false;
+
+    /**
+     * Whether a new projection starts at the oldest retained record instead of the tail.
+     *
+     * @return true to start at the oldest retained record
+     */
+    boolean fromBeginning() default false;
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot;
+
+import dev.fanout.spring.boot.internal.handlers.HandlerHints;
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.springframework.aot.hint.annotation.Reflective;
+
+/**
+ * Marks a method of a {@link FanoutProjection} or {@link FanoutConsumer} bean as the handler of some event types. Events of other
+ * types are filtered.
+ *
+ * <p>The method may declare these parameters, in any order:
+ *
+ * <ul>
+ *   <li>the payload, as any type that the codec can decode, or undecoded as {@link dev.fanout.Payload};
+ *   <li>the {@link dev.fanout.Event};
+ *   <li>the delivery's {@link java.sql.Connection}, in a transactional projection;
+ *   <li>the {@link dev.fanout.Queue.Item}, in a consumer.
+ * </ul>
+ *
+ * <p>It returns {@code void}, which means applied, or an {@link dev.fanout.Outcome}. An exception fails the event. The method must
+ * not be private, static or {@code @Async}.
+ *
+ * <p>A tombstone is routed by its type, like any other event. {@link dev.fanout.Append#deleted()} writes the type {@code
+ * <entity type>.deleted} and no payload, so the payload parameter is null.
+ */
+@Documented
+@Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
+@Retention(RetentionPolicy.RUNTIME)
+@Reflective(HandlerHints.class)
+public @interface OnEvent {
+
+    /**
+     * The event types: exact ({@code order.placed}), by prefix ({@code order.*}) or all ({@code *}). Each event goes to one method:
+     * an exact type wins over a prefix, and a longer prefix over a shorter one. Accepts <code>${...}</code> placeholders.
+     *
+     * @return types or patterns; if empty, the type in the {@link FanoutEvent} annotation of the payload's class
+     */
+    String[] value() default {};
+}

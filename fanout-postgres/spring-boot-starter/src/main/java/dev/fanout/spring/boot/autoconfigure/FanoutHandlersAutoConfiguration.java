@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.autoconfigure;
+
+import dev.fanout.Fanout;
+import dev.fanout.spring.boot.internal.FanoutProperties;
+import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
+import dev.fanout.spring.boot.internal.handlers.QueueConsumers;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
+
+/** Runs the application's {@code @FanoutProjection} and {@code @FanoutConsumer} beans. */
+@AutoConfiguration(after = FanoutAutoConfiguration.class)
+@ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
+@ConditionalOnBean(Fanout.class)
+@EnableConfigurationProperties(FanoutProperties.class)
+public final class FanoutHandlersAutoConfiguration {
+
+    FanoutHandlersAutoConfiguration() {}
+
+    @Bean
+    HandlerRegistry fanoutHandlerRegistry(ConfigurableListableBeanFactory factory, Environment environment) {
+        return new HandlerRegistry(factory, environment);
+    }
+
+    @Bean
+    @ConditionalOnSingleCandidate(Fanout.class)
+    QueueConsumers fanoutQueueConsumers(Fanout<?> fanout, HandlerRegistry registry, FanoutProperties properties) {
+        return new QueueConsumers(fanout, registry, properties);
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.ConsumerSpec;
+import dev.fanout.EntityRef;
+import dev.fanout.Filter;
+import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
+import dev.fanout.spring.boot.FanoutConsumer;
+import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Translates a {@link FanoutConsumer} annotation into a queue, an instance and a consumer.
+ *
+ * @param queue the queue; it has no stream if it is declared elsewhere
+ * @param instance the instance to register, or null to consume all instances
+ */
+record ConsumerDefinition(
+        HandlerBean bean,
+        HandlerMethods methods,
+        ChildSpec<Connection> queue,
+        @Nullable InstanceSpec instance,
+        int concurrency,
+        Duration lease) {
+
+    static ConsumerDefinition of(HandlerBean bean, FanoutConsumer annotation) {
+        HandlerMethods methods = methods(bean, bean.type());
+        int concurrency = bean.attribute(
+                "concurrency",
+                annotation.concurrency(),
+                text -> ConsumerSpec.of(item -> Outcome.applied())
+                        .concurrency(HandlerBean.number(text))
+                        .concurrency());
+        Duration lease =
+                bean.attribute("lease", annotation.lease(), text -> ConsumerSpec.checkLease(HandlerBean.duration(text)));
+        return new ConsumerDefinition(
+                bean,
+                methods,
+                queue(bean, annotation),
+                instance(bean, annotation, methods, concurrency),
+                concurrency,
+                lease);
+    }
+
+    private static HandlerMethods methods(HandlerBean bean, Class<?> type) {
+        Class<?> implemented = ConsumerSpec.Handler.class.isAssignableFrom(type) ? ConsumerSpec.Handler.class : null;
+        return HandlerMethods.of(bean, type, Role.CONSUMER, implemented);
+    }
+
+    private static ChildSpec<Connection> queue(HandlerBean bean, FanoutConsumer annotation) {
+        ChildSpec<Connection> named = bean.attribute("queue", annotation.queue(), ChildSpec::named);
+        ChildSpec<Connection> fed =
+                bean.attribute("stream", annotation.stream(), text -> text.isEmpty() ? named : named.of(text));
+        ChildSpec<Connection> queue =
+                bean.attribute("delay", annotation.delay(), text -> fed.delay(HandlerBean.duration(text)));
+        if (queue.stream() == null && !queue.delay().isZero()) {
+            throw bean.refused("delay belongs to the queue's declaration; set stream to declare the queue, or remove delay");
+        }
+        return queue.queue();
+    }
+
+    private static @Nullable InstanceSpec instance(
+            HandlerBean bean, FanoutConsumer annotation, HandlerMethods methods, int concurrency) {
+        if (bean.text("instance", annotation.instance()).equals(FanoutConsumer.ALL_INSTANCES)) {
+            if (annotation.fromBeginning()
+                    || !(annotation.tenant() + annotation.filter() + annotation.inFlight()).isEmpty()) {
+                throw bean.refused("with ALL_INSTANCES the application registers the instances; move tenant, filter,"
+                        + " inFlight and fromBeginning to their InstanceSpec");
+            }
+            return null;
+        }
+        String tenant = bean.attribute(
+                "tenant", annotation.tenant(), text -> text.isEmpty() ? EntityRef.DEFAULT_TENANT : EntityRef.checkTenant(text));
+        Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
+        InstanceSpec named = bean.attribute("instance", annotation.instance(), id -> InstanceSpec.of(tenant, id));
+        InstanceSpec instance = bean.attribute(
+                        "inFlight",
+                        annotation.inFlight(),
+                        text -> named.inFlight(text.isEmpty() ? concurrency : HandlerBean.number(text)))
+                .filter(filter);
+        return annotation.fromBeginning() ? instance.fromBeginning() : instance;
+    }
+
+    /** Refuses a second consumer of the same queue that would take this one's items, or that declares the queue differently. */
+    void checkCompatible(ConsumerDefinition other) {
+        if (!queue.name().equals(other.queue.name())) {
+            return;
+        }
+        if (instance == null
+                || other.instance == null
+                || (instance.tenant().equals(other.instance.tenant())
+                        && instance.id().equals(other.instance.id()))) {
+            throw bean.refused(other.bean + " consumes the same items of queue '" + queue.name()
+                    + "', and each item goes to only one of them; give each bean its own instance or queue");
+        }
+        if (queue.stream() != null
+                && other.queue.stream() != null
+                && !(Objects.equals(queue.stream(), other.queue.stream())
+                        && queue.delay().equals(other.queue.delay()))) {
+            throw bean.refused(other.bean + " declares queue '" + queue.name()
+                    + "' with another stream or delay; use the same values, or another queue");
+        }
+    }
+
+    /** Obtains and checks the bean. */
+    ConsumerSpec consumer() {
+        Object target = bean.instance();
+        HandlerMethods invocable =
+                methods(bean, HandlerBean.targetClass(target)).invocableOn(bean, target, methods);
+        ConsumerSpec.Handler handler = target instanceof ConsumerSpec.Handler own
+                ? own
+                : item -> invocable.handle(target, item.event(), item);
+        ConsumerSpec consumer = ConsumerSpec.of(handler).concurrency(concurrency).lease(lease);
+        return instance == null ? consumer : consumer.instance(instance.tenant(), instance.id());
+    }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.StartRefusedException;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.factory.FactoryBean;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.env.PropertyResolver;
+import org.springframework.util.ClassUtils;
+
+/**
+ * A bean as its definition describes it. Only {@link #instance()} creates the bean: the engine is built from definitions alone, so
+ * that a handler can inject the engine without a cycle.
+ *
+ * @param name the name of the bean definition
+ * @param type the bean's class, or the return type of its {@code @Bean} method
+ */
+record HandlerBean(String name, Class<?> type, ConfigurableListableBeanFactory factory, PropertyResolver properties) {
+
+    /** Lists every bean whose type is known without creating it. A scoped proxy is listed once, as its target. */
+    static List<HandlerBean> all(ConfigurableListableBeanFactory factory, PropertyResolver properties) {
+        List<HandlerBean> beans = new ArrayList<>();
+        for (String name : factory.getBeanDefinitionNames()) {
+            if (factory.getBeanDefinition(name).isAbstract()
+                    || factory.containsBeanDefinition(ScopedProxyUtils.getTargetBeanName(name))) {
+                continue;
+            }
+            Object singleton = factory.containsSingleton(name) ? factory.getSingleton(name) : null;
+            Class<?> type = singleton == null || singleton instanceof FactoryBean
+                    ? factory.getType(name, false)
+                    : targetClass(singleton);
+            if (type != null) {
+                beans.add(new HandlerBean(name, ClassUtils.getUserClass(type), factory, properties));
+            }
+        }
+        return beans;
+    }
+
+    /** Returns the class behind any proxies. */
+    static Class<?> targetClass(Object bean) {
+        return ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(bean));
+    }
+
+    /** Finds an annotation on the bean's class or on its {@code @Bean} method. */
+    <A extends Annotation> @Nullable A annotation(Class<A> annotation) {
+        return factory.findAnnotationOnBean(name, annotation, false);
+    }
+
+    Object instance() {
+        return factory.getBean(ScopedProxyUtils.isScopedTarget(name) ? ScopedProxyUtils.getOriginalBeanName(name) : name);
+    }
+
+    /** Resolves the placeholders of an annotation attribute and converts it. */
+    <V> V attribute(String attribute, String text, Function<String, V> convert) {
+        try {
+            return convert.apply(properties.resolveRequiredPlaceholders(text));
+        } catch (IllegalArgumentException invalid) {
+            throw refused(invalid.getMessage() + "; correct the attribute " + attribute);
+        }
+    }
+
+    String text(String attribute, String text) {
+        return attribute(attribute, text, resolved -> resolved);
+    }
+
+    static int number(String text) {
+        try {
+            return Integer.parseInt(text.strip());
+        } catch (NumberFormatException invalid) {
+            throw new IllegalArgumentException("'" + text + "' is not a whole number", invalid);
+        }
+    }
+
+    static Duration duration(String text) {
+        try {
+            return DurationStyle.detectAndParse(text.strip());
+        } catch (IllegalArgumentException invalid) {
+            throw new IllegalArgumentException("'" + text + "' is not a duration such as 30s or PT15M", invalid);
+        }
+    }
+
+    StartRefusedException refused(String problem) {
+        return new StartRefusedException(this + ": " + problem);
+    }
+
+    StartRefusedException refused(Method method, String problem) {
+        return new StartRefusedException(this + ", method " + signature(method) + ": " + problem);
+    }
+
+    static String signature(Method method) {
+        return Arrays.stream(method.getParameterTypes())
+                .map(Class::getSimpleName)
+                .collect(Collectors.joining(", ", method.getName() + "(", ")"));
+    }
+
+    @Override
+    public String toString() {
+        return "bean '" + name + "' (" + type.getName() + ")";
+    }
+}

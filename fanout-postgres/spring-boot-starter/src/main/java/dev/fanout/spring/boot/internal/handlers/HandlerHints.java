@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.spring.boot.OnEvent;
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
+import org.springframework.aot.hint.ExecutableMode;
+import org.springframework.aot.hint.MemberCategory;
+import org.springframework.aot.hint.ReflectionHints;
+import org.springframework.aot.hint.annotation.ReflectiveProcessor;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+
+/** Registers the reflection hints for annotated beans, their handler methods and their payload types. */
+public final class HandlerHints implements ReflectiveProcessor {
+
+    private final BindingReflectionHintsRegistrar binding = new BindingReflectionHintsRegistrar();
+
+    /** Creates the processor. Spring calls this during AOT processing. */
+    public HandlerHints() {}
+
+    @Override
+    public void registerReflectionHints(ReflectionHints hints, AnnotatedElement element) {
+        if (element instanceof Class<?> bean) {
+            registerBean(hints, bean);
+        } else if (element instanceof Method method) {
+            if (AnnotatedElementUtils.hasAnnotation(method, OnEvent.class)) {
+                registerHandler(hints, method, method.getDeclaringClass());
+            } else {
+                registerBean(hints, method.getReturnType());
+            }
+        }
+    }
+
+    private void registerBean(ReflectionHints hints, Class<?> bean) {
+        hints.registerType(bean, MemberCategory.INVOKE_PUBLIC_METHODS);
+        // Only the bean's class resolves a payload type that a superclass declares as a type variable.
+        HandlerMethods.annotated(bean, OnEvent.class).forEach(method -> registerHandler(hints, method, bean));
+    }
+
+    private void registerHandler(ReflectionHints hints, Method method, Class<?> owner) {
+        hints.registerMethod(method, ExecutableMode.INVOKE);
+        for (Type parameter : method.getGenericParameterTypes()) {
+            if (!HandlerMethod.SUPPLIED.contains(parameter)) {
+                binding.registerReflectionHints(hints, GenericTypeResolver.resolveType(parameter, owner));
+            }
+        }
+    }
+}

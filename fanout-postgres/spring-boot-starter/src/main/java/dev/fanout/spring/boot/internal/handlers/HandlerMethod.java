@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.Event;
+import dev.fanout.Outcome;
+import dev.fanout.Payload;
+import dev.fanout.Queue;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Type;
+import java.sql.Connection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.util.ReflectionUtils;
+
+/** An {@code @OnEvent} or {@code @OnReset} method whose signature has been checked. */
+final class HandlerMethod {
+
+    /** The parameter types that are not decoded from the payload. */
+    static final Set<Type> SUPPLIED = Set.of(Event.class, Payload.class, Connection.class, Queue.Item.class);
+
+    /** How a bean receives events. It determines the extra parameter that a handler may take. */
+    enum Role {
+        PROJECTION,
+        TRANSACTIONAL,
+        CONSUMER
+    }
+
+    private final Method method;
+    private final List<Type> parameters;
+
+    private HandlerMethod(Method method, List<Type> parameters) {
+        this.method = method;
+        this.parameters = parameters;
+    }
+
+    static HandlerMethod onEvent(HandlerBean bean, Class<?> owner, Method method, Role role) {
+        checkCallable(bean, owner, method);
+        if (method.getReturnType() != void.class && !Outcome.class.isAssignableFrom(method.getReturnType())) {
+            throw bean.refused(method, "it returns " + method.getReturnType().getSimpleName() + "; return void or Outcome");
+        }
+        List<Type> parameters = new ArrayList<>();
+        int payloads = 0;
+        for (int i = 0; i < method.getParameterCount(); i++) {
+            ResolvableType type = ResolvableType.forMethodParameter(method, i, owner);
+            if (isEventList(type)) {
+                throw bean.refused(
+                        method, "an @OnEvent method takes one event; to receive batches, implement Projection");
+            }
+            Class<?> raw = type.toClass();
+            checkParameter(bean, method, raw, role);
+            if (!SUPPLIED.contains(raw) && ++payloads > 1) {
+                throw bean.refused(
+                        method,
+                        "it has more than one payload parameter; keep one, and inject other beans through the constructor");
+            }
+            parameters.add(GenericTypeResolver.resolveType(method.getGenericParameterTypes()[i], owner));
+        }
+        return new HandlerMethod(method, parameters);
+    }
+
+    static HandlerMethod onReset(HandlerBean bean, Class<?> owner, Method method, Role role) {
+        checkCallable(bean, owner, method);
+        if (role == Role.CONSUMER) {
+            throw bean.refused(method, "a queue consumer cannot be rebuilt; remove @OnReset");
+        }
+        List<Type> parameters = List.of(method.getGenericParameterTypes());
+        if (method.getReturnType() != void.class
+                || !(parameters.isEmpty() || parameters.equals(List.of(Connection.class)))) {
+            throw bean.refused(method, "an @OnReset method must return void and take no parameter other than a Connection");
+        }
+        if (!parameters.isEmpty()) {
+            checkParameter(bean, method, Connection.class, role);
+        }
+        return new HandlerMethod(method, parameters);
+    }
+
+    private static void checkCallable(HandlerBean bean, Class<?> owner, Method method) {
+        if (Modifier.isPrivate(method.getModifiers()) || Modifier.isStatic(method.getModifiers())) {
+            throw bean.refused(
+                    method, "a Spring proxy cannot intercept a private or static method; remove the modifier");
+        }
+        if (AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                || AnnotatedElementUtils.hasAnnotation(owner, Async.class)) {
+            throw bean.refused(
+                    method,
+                    "with @Async, fanout would acknowledge the call before it has run; remove @Async, and set concurrency"
+                            + " to handle events in parallel");
+        }
+    }
+
+    private static void checkParameter(HandlerBean bean, Method method, Class<?> type, Role role) {
+        if (type == Connection.class && role != Role.TRANSACTIONAL) {
+            throw bean.refused(
+                    method,
+                    "only a transactional projection receives a Connection; remove the parameter"
+                            + (role == Role.PROJECTION ? " or set transactional = true" : ""));
+        }
+        if (type == Queue.Item.class && role != Role.CONSUMER) {
+            throw bean.refused(method, "only a @FanoutConsumer receives a Queue.Item; take the Event instead");
+        }
+        if (type.isPrimitive()) {
+            throw bean.refused(method, "a payload can be null, so it does not fit " + type + "; use the wrapper class");
+        }
+    }
+
+    private static boolean isEventList(ResolvableType type) {
+        return Iterable.class.isAssignableFrom(type.toClass()) && type.resolveGeneric(0) == Event.class;
+    }
+
+    Method method() {
+        return method;
+    }
+
+    /** Returns the form of this method that goes through the bean's proxy, if it has one. */
+    HandlerMethod invocableOn(HandlerBean bean, Object instance) {
+        Method invocable;
+        try {
+            invocable = AopUtils.selectInvocableMethod(method, instance.getClass());
+        } catch (IllegalStateException notExposed) {
+            throw bean.refused(
+                    method,
+                    "the bean is a JDK proxy, and none of its interfaces declares the method; declare it in an interface,"
+                            + " or set spring.aop.proxy-target-class=true");
+        }
+        // A method that the subclass proxy does not override would run on the proxy itself, whose fields are null.
+        if (AopUtils.isCglibProxy(instance) && !isOverriddenBy(instance.getClass())) {
+            throw bean.refused(
+                    method, "the bean's proxy cannot override the method; make it public and not final");
+        }
+        ReflectionUtils.makeAccessible(invocable);
+        return new HandlerMethod(invocable, parameters);
+    }
+
+    private boolean isOverriddenBy(Class<?> proxy) {
+        int modifiers = method.getModifiers();
+        return !Modifier.isFinal(modifiers)
+                && (Modifier.isPublic(modifiers)
+                        || Modifier.isProtected(modifiers)
+                        || method.getDeclaringClass().getPackageName().equals(proxy.getPackageName()));
+    }
+
+    /**
+     * Calls an {@code @OnEvent} method.
+     *
+     * @param context the connection or the queue item, depending on the role
+     */
+    Outcome handle(Object instance, Event event, @Nullable Object context) throws Exception {
+        @Nullable Object[] arguments = new Object[parameters.size()];
+        for (int i = 0; i < arguments.length; i++) {
+            arguments[i] = argument(parameters.get(i), event, context);
+        }
+        Object result = invoke(instance, arguments);
+        return method.getReturnType() == void.class
+                ? Outcome.applied()
+                : (Outcome) Objects.requireNonNull(
+                        result, () -> HandlerBean.signature(method) + " returned null instead of an Outcome");
+    }
+
+    /** Calls an {@code @OnReset} method. */
+    void reset(Object instance, @Nullable Connection tx) throws Exception {
+        invoke(instance, parameters.isEmpty() ? new Object[0] : new @Nullable Object[] {tx});
+    }
+
+    private static @Nullable Object argument(Type type, Event event, @Nullable Object context) {
+        if (type == Event.class) {
+            return event;
+        }
+        if (type == Payload.class) {
+            return event.payload();
+        }
+        return type == Connection.class || type == Queue.Item.class ? context : event.payload().as(type);
+    }
+
+    private @Nullable Object invoke(Object instance, @Nullable Object[] arguments) throws Exception {
+        try {
+            return method.invoke(instance, arguments);
+        } catch (InvocationTargetException wrapper) {
+            // The engine classifies a failure by its type, so it must see the handler's own exception.
+            ReflectionUtils.rethrowException(wrapper.getTargetException());
+            throw wrapper;
+        }
+    }
+}

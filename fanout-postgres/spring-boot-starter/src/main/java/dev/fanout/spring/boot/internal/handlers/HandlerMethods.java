@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.Event;
+import dev.fanout.Filter;
+import dev.fanout.Outcome;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.OnReset;
+import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+
+/** The annotated methods of a class, and the routing of event types to them. Immutable. */
+final class HandlerMethods {
+
+    private static final String ANY_TYPE = "*";
+
+    /** Exact types first, then longer prefixes before shorter ones, then the catch-all. */
+    private static final Comparator<Route> MOST_SPECIFIC_FIRST = Comparator.comparing(
+                    (Route route) -> route.types().types().isEmpty())
+            .thenComparingInt(route -> -route.pattern().length());
+
+    private final List<Route> routes;
+    private final @Nullable HandlerMethod reset;
+
+    private record Route(String pattern, Filter types, HandlerMethod handler) {}
+
+    private HandlerMethods(List<Route> routes, @Nullable HandlerMethod reset) {
+        this.routes = routes;
+        this.reset = reset;
+    }
+
+    /**
+     * Finds and checks the methods of a class.
+     *
+     * @param implemented the handler interface that the class implements instead of having annotated methods, or null
+     */
+    static HandlerMethods of(HandlerBean bean, Class<?> type, Role role, @Nullable Class<?> implemented) {
+        List<Method> handlers = annotated(type, OnEvent.class);
+        List<Method> resets = annotated(type, OnReset.class);
+        if (implemented != null && !(handlers.isEmpty() && resets.isEmpty())) {
+            throw bean.refused(
+                    handlers.isEmpty() ? resets.get(0) : handlers.get(0),
+                    "the bean implements " + implemented.getSimpleName()
+                            + ", so fanout would not call its annotated methods; use either the interface or the annotations");
+        }
+        if (implemented == null && handlers.isEmpty()) {
+            throw bean.refused(type.getSimpleName() + " has no handler; add an @OnEvent method or implement "
+                    + (role == Role.CONSUMER ? "ConsumerSpec.Handler" : "Projection")
+                    + ", and if a @Bean method creates the bean, declare that class as its return type");
+        }
+        if (resets.size() > 1) {
+            throw bean.refused(
+                    resets.get(1), HandlerBean.signature(resets.get(0)) + " also has @OnReset; keep one such method");
+        }
+        return new HandlerMethods(
+                routes(bean, type, role, handlers),
+                resets.isEmpty() ? null : HandlerMethod.onReset(bean, type, resets.get(0), role));
+    }
+
+    /** Lists the methods that have an annotation, inherited ones included, in a stable order. */
+    static List<Method> annotated(Class<?> type, Class<? extends Annotation> annotation) {
+        MethodIntrospector.MetadataLookup<Annotation> lookup =
+                method -> AnnotatedElementUtils.findMergedAnnotation(method, annotation);
+        return MethodIntrospector.selectMethods(type, lookup).keySet().stream()
+                .sorted(Comparator.comparing(HandlerBean::signature))
+                .toList();
+    }
+
+    private static List<Route> routes(HandlerBean bean, Class<?> type, Role role, List<Method> methods) {
+        Map<String, Route> routes = new TreeMap<>();
+        for (Method method : methods) {
+            HandlerMethod handler = HandlerMethod.onEvent(bean, type, method, role);
+            for (String pattern : patternsOf(bean, type, method)) {
+                Route route = route(bean, pattern, handler);
+                Route other = routes.putIfAbsent(route.pattern(), route);
+                if (other != null && !other.handler().method().equals(method)) {
+                    throw bean.refused(
+                            method,
+                            HandlerBean.signature(other.handler().method()) + " also handles '" + route.pattern()
+                                    + "'; merge the methods, or move one to a bean of its own");
+                }
+            }
+        }
+        return routes.values().stream().sorted(MOST_SPECIFIC_FIRST).toList();
+    }
+
+    private static List<String> patternsOf(HandlerBean bean, Class<?> type, Method method) {
+        OnEvent annotation = Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, OnEvent.class));
+        if (annotation.value().length > 0) {
+            return List.of(annotation.value());
+        }
+        for (int i = 0; i < method.getParameterCount(); i++) {
+            Class<?> parameter = ResolvableType.forMethodParameter(method, i, type).toClass();
+            FanoutEvent event = AnnotatedElementUtils.findMergedAnnotation(parameter, FanoutEvent.class);
+            if (event != null) {
+                return List.of(event.type().replace("*", "\\*"));
+            }
+        }
+        throw bean.refused(
+                method, "@OnEvent names no event type; name one, or take a payload whose class has @FanoutEvent");
+    }
+
+    private static Route route(HandlerBean bean, String text, HandlerMethod handler) {
+        try {
+            String pattern = bean.properties().resolveRequiredPlaceholders(text);
+            return new Route(pattern, pattern.equals(ANY_TYPE) ? Filter.anyType() : Filter.type(pattern), handler);
+        } catch (IllegalArgumentException invalid) {
+            throw bean.refused(handler.method(), invalid.getMessage() + "; correct the value of @OnEvent");
+        }
+    }
+
+    /** Combines the handled types with the text of the {@code filter} attribute. */
+    Filter filter(String text) {
+        Filter declared = text.isBlank() ? Filter.anyType() : Filter.parse(text);
+        if (routes.isEmpty()) {
+            return declared;
+        }
+        if (!declared.isAnyType()) {
+            throw new IllegalArgumentException("the @OnEvent methods select the event types, so the filter cannot name any");
+        }
+        String[] patterns = patterns().toArray(String[]::new);
+        Filter filter = patterns().contains(ANY_TYPE) ? Filter.anyType() : Filter.type(patterns[0], patterns);
+        for (Filter.Condition condition : declared.conditions()) {
+            filter = filter.and(condition);
+        }
+        return filter;
+    }
+
+    private Set<String> patterns() {
+        return routes.stream().map(Route::pattern).collect(Collectors.toSet());
+    }
+
+    /**
+     * Returns the methods in the form that goes through the instance's proxy.
+     *
+     * @param declared the methods that the filter was built from; a handler outside them would never receive an event
+     */
+    HandlerMethods invocableOn(HandlerBean bean, Object instance, HandlerMethods declared) {
+        List<Route> invocable = new ArrayList<>();
+        for (Route route : routes) {
+            if (!declared.patterns().contains(route.pattern())) {
+                throw bean.refused(
+                        route.handler().method(),
+                        "the bean's declared type has no handler for '" + route.pattern()
+                                + "'; declare the class that has this method as the return type of the @Bean method");
+            }
+            invocable.add(new Route(route.pattern(), route.types(), route.handler().invocableOn(bean, instance)));
+        }
+        return new HandlerMethods(invocable, reset == null ? null : reset.invocableOn(bean, instance));
+    }
+
+    /** Calls the most specific handler. A queue can hold items of other types; these are skipped. */
+    Outcome handle(Object instance, Event event, @Nullable Object context) throws Exception {
+        for (Route route : routes) {
+            if (route.types().passesType(event.type())) {
+                return route.handler().handle(instance, event, context);
+            }
+        }
+        return Outcome.skip("no @OnEvent method handles the type " + event.type());
+    }
+
+    boolean canReset() {
+        return reset != null;
+    }
+
+    void reset(HandlerBean bean, Object instance, @Nullable Connection tx) throws Exception {
+        if (reset == null) {
+            throw bean.refused("it cannot be emptied for a rebuild; add an @OnReset method");
+        }
+        reset.reset(instance, tx);
+    }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
+import dev.fanout.StartRefusedException;
+import dev.fanout.spring.boot.FanoutConsumer;
+import dev.fanout.spring.boot.FanoutCustomizer;
+import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.OnReset;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.env.PropertyResolver;
+
+/**
+ * Finds the {@link FanoutProjection} and {@link FanoutConsumer} beans. It declares their children from bean definitions while the
+ * engine is built, and checks the beans themselves once all singletons exist.
+ */
+public final class HandlerRegistry implements FanoutCustomizer, SmartInitializingSingleton {
+
+    private final ConfigurableListableBeanFactory factory;
+    private final PropertyResolver properties;
+    private final List<ProjectionDefinition> projections = new ArrayList<>();
+    private final List<ConsumerDefinition> consumers = new ArrayList<>();
+    private boolean declared;
+
+    /**
+     * Reads the bean definitions. Creates no bean.
+     *
+     * @param factory the application's beans
+     * @param properties resolves placeholders
+     */
+    public HandlerRegistry(ConfigurableListableBeanFactory factory, PropertyResolver properties) {
+        this.factory = factory;
+        this.properties = properties;
+        HandlerBean.all(factory, properties).forEach(this::read);
+    }
+
+    private void read(HandlerBean bean) {
+        FanoutProjection projection = bean.annotation(FanoutProjection.class);
+        FanoutConsumer consumer = bean.annotation(FanoutConsumer.class);
+        if (projection != null && consumer != null) {
+            throw bean.refused("it has both @FanoutProjection and @FanoutConsumer; split it into two beans");
+        }
+        if (projection != null) {
+            projections.add(ProjectionDefinition.of(bean, projection));
+        }
+        if (consumer != null) {
+            ConsumerDefinition definition = ConsumerDefinition.of(bean, consumer);
+            consumers.forEach(definition::checkCompatible);
+            consumers.add(definition);
+        }
+    }
+
+    List<ProjectionDefinition> projections() {
+        return projections;
+    }
+
+    List<ConsumerDefinition> consumers() {
+        return consumers;
+    }
+
+    @Override
+    public void customize(FanoutBuilder<Connection> builder) {
+        Map<String, HandlerBean> owners = new HashMap<>();
+        projections.forEach(projection -> declare(builder, projection.bean(), projection.child(), owners));
+        Set<String> queues = new HashSet<>();
+        for (ConsumerDefinition consumer : consumers) {
+            if (consumer.queue().stream() != null && queues.add(consumer.queue().name())) {
+                declare(builder, consumer.bean(), consumer.queue(), owners);
+            }
+        }
+        declared = true;
+    }
+
+    private static void declare(
+            FanoutBuilder<Connection> builder,
+            HandlerBean bean,
+            ChildSpec<Connection> child,
+            Map<String, HandlerBean> owners) {
+        HandlerBean other = owners.putIfAbsent(child.name(), bean);
+        if (other != null) {
+            throw bean.refused(other + " also uses the name '" + child.name()
+                    + "'; the cursor is stored under the name, so give each bean its own");
+        }
+        try {
+            builder.child(child.name(), unused -> child.origin(bean.toString()));
+        } catch (StartRefusedException refusal) {
+            throw bean.refused(String.valueOf(refusal.getMessage()));
+        }
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        HandlerBean.all(factory, properties).forEach(HandlerRegistry::checkNoStrayHandler);
+        projections.forEach(projection -> requireDeclared(projection.bean()));
+        consumers.stream()
+                .filter(consumer -> consumer.queue().stream() != null)
+                .forEach(consumer -> requireDeclared(consumer.bean()));
+        projections.forEach(projection -> projection.projection().target());
+    }
+
+    private void requireDeclared(HandlerBean bean) {
+        factory.getBeansOfType(Fanout.class, false, false); // builds a lazy engine
+        if (!declared) {
+            throw bean.refused("the application's own Fanout bean does not declare it; in the method that builds that bean,"
+                    + " apply every FanoutCustomizer bean to the builder");
+        }
+    }
+
+    private static void checkNoStrayHandler(HandlerBean bean) {
+        if (bean.type().getName().startsWith("org.springframework.")) {
+            return;
+        }
+        List<Method> methods = new ArrayList<>();
+        try {
+            methods.addAll(HandlerMethods.annotated(bean.type(), OnEvent.class));
+            methods.addAll(HandlerMethods.annotated(bean.type(), OnReset.class));
+        } catch (IllegalStateException | LinkageError unreadable) {
+            return; // a library's bean whose signatures name an absent optional dependency
+        }
+        if (!methods.isEmpty()
+                && bean.annotation(FanoutProjection.class) == null
+                && bean.annotation(FanoutConsumer.class) == null) {
+            throw bean.refused(
+                    methods.get(0),
+                    "fanout would never call it; add @FanoutProjection or @FanoutConsumer to the class or to its @Bean method");
+        }
+    }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Filter;
+import dev.fanout.Projection;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import java.sql.Connection;
+import org.springframework.core.ResolvableType;
+
+/** Translates a {@link FanoutProjection} annotation into the declaration of a child. */
+record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanProjection projection) {
+
+    static ProjectionDefinition of(HandlerBean bean, FanoutProjection annotation) {
+        Role role = role(bean, annotation);
+        HandlerMethods methods =
+                HandlerMethods.of(bean, bean.type(), role, ProjectionTarget.interfaceOf(bean.type(), role));
+        BeanProjection projection = BeanProjection.of(new BeanProjection.Declared(bean, role, methods));
+        ChildSpec<Connection> child = options(bean, annotation, methods);
+        if (role != Role.TRANSACTIONAL) {
+            child = annotation.selfGated() ? child.selfGated(projection) : child.projection(projection);
+            return new ProjectionDefinition(bean, child, projection);
+        }
+        if (annotation.selfGated()) {
+            throw bean.refused("selfGated is for external stores, but the projection is transactional; remove selfGated");
+        }
+        if (child.concurrency() > 1) {
+            throw bean.refused("a transactional projection handles each partition in one transaction; remove concurrency,"
+                    + " and give stream '" + child.stream() + "' more partitions");
+        }
+        return new ProjectionDefinition(bean, child.transactional(projection), projection);
+    }
+
+    private static Role role(HandlerBean bean, FanoutProjection annotation) {
+        if (!TransactionalProjection.class.isAssignableFrom(bean.type())) {
+            return annotation.transactional() ? Role.TRANSACTIONAL : Role.PROJECTION;
+        }
+        Class<?> handle = ResolvableType.forClass(TransactionalProjection.class, bean.type()).resolveGeneric(0);
+        if (handle != null && !handle.isAssignableFrom(Connection.class)) {
+            throw bean.refused("it expects a " + handle.getName()
+                    + " as its transaction; implement TransactionalProjection<java.sql.Connection>");
+        }
+        return annotation.transactional() || !Projection.class.isAssignableFrom(bean.type())
+                ? Role.TRANSACTIONAL
+                : Role.PROJECTION;
+    }
+
+    private static ChildSpec<Connection> options(HandlerBean bean, FanoutProjection annotation, HandlerMethods methods) {
+        ChildSpec<Connection> named = bean.attribute("name", annotation.name(), ChildSpec::named);
+        ChildSpec<Connection> attached = bean.attribute("stream", annotation.stream(), named::of);
+        ChildSpec<Connection> delayed =
+                bean.attribute("delay", annotation.delay(), text -> attached.delay(HandlerBean.duration(text)));
+        ChildSpec<Connection> parallel = bean.attribute(
+                "concurrency", annotation.concurrency(), text -> delayed.concurrency(HandlerBean.number(text)));
+        ChildSpec<Connection> child = bean.attribute(
+                "filterFunction", annotation.filterFunction(), text -> text.isEmpty() ? parallel : parallel.filter(text));
+        Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
+        child = filter.equals(Filter.anyType()) ? child : child.filter(filter);
+        child = annotation.latestOnly() ? child.latestOnly() : child;
+        return annotation.fromBeginning() ? child.fromBeginning() : child;
+    }
+}

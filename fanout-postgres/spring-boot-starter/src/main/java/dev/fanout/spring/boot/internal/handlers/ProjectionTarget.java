@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.Event;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import java.sql.Connection;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+
+/** Calls a projection bean, or one of its generations, through the interface that it implements or through its annotated methods. */
+final class ProjectionTarget {
+
+    private final HandlerBean bean;
+    private final Object instance;
+    private final @Nullable Class<?> implemented;
+    private final HandlerMethods methods;
+    private final boolean batches;
+    private final boolean resets;
+
+    ProjectionTarget(HandlerBean bean, Object instance, Role role, HandlerMethods declared) {
+        // A proxy overrides every method, so only the class behind it shows which defaults are in use.
+        Class<?> type = HandlerBean.targetClass(instance);
+        this.bean = bean;
+        this.instance = instance;
+        this.implemented = interfaceOf(type, role);
+        this.methods = HandlerMethods.of(bean, type, role, implemented).invocableOn(bean, instance, declared);
+        this.batches = overridesBatch(type, role);
+        this.resets = implemented == null ? methods.canReset() : overrides(type, implemented, "reset");
+    }
+
+    /** Returns the interface through which a class receives events, or null if it needs annotated methods. */
+    static @Nullable Class<?> interfaceOf(Class<?> type, Role role) {
+        if (role == Role.TRANSACTIONAL && TransactionalProjection.class.isAssignableFrom(type)) {
+            return TransactionalProjection.class;
+        }
+        return Projection.class.isAssignableFrom(type) ? Projection.class : null;
+    }
+
+    static boolean overridesBatch(Class<?> type, Role role) {
+        Class<?> implemented = interfaceOf(type, role);
+        return implemented != null && overrides(type, implemented, "apply", List.class);
+    }
+
+    private static boolean overrides(Class<?> type, Class<?> implemented, String name, Class<?>... leading) {
+        Class<?>[] parameters = leading;
+        if (implemented == TransactionalProjection.class) {
+            parameters = Arrays.copyOf(leading, leading.length + 1);
+            parameters[leading.length] = Object.class;
+        }
+        return ClassUtils.getMethod(type, name, parameters).getDeclaringClass() != implemented;
+    }
+
+    Object instance() {
+        return instance;
+    }
+
+    boolean appliesBatches() {
+        return batches;
+    }
+
+    boolean canReset() {
+        return resets;
+    }
+
+    Outcome apply(Event event, @Nullable Connection tx) throws Exception {
+        if (implemented == null) {
+            return methods.handle(instance, event, tx);
+        }
+        return implemented == Projection.class
+                ? ((Projection) instance).apply(event)
+                : transactional().apply(event, Objects.requireNonNull(tx));
+    }
+
+    List<Outcome> apply(List<Event> slab, @Nullable Connection tx) throws Exception {
+        return implemented == Projection.class
+                ? ((Projection) instance).apply(slab)
+                : transactional().apply(slab, Objects.requireNonNull(tx));
+    }
+
+    void reset(@Nullable Connection tx) throws Exception {
+        if (implemented == null) {
+            methods.reset(bean, instance, tx);
+        } else if (implemented == Projection.class) {
+            ((Projection) instance).reset();
+        } else {
+            transactional().reset(Objects.requireNonNull(tx));
+        }
+    }
+
+    @SuppressWarnings("unchecked") // ProjectionDefinition checks the type argument
+    private TransactionalProjection<Connection> transactional() {
+        return (TransactionalProjection<Connection>) instance;
+    }
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.ClosedException;
+import dev.fanout.Consumer;
+import dev.fanout.ConsumerSpec;
+import dev.fanout.Fanout;
+import dev.fanout.InstanceSpec;
+import dev.fanout.StoreUnavailableException;
+import dev.fanout.UnknownChildException;
+import dev.fanout.spring.boot.internal.FanoutLifecycle;
+import dev.fanout.spring.boot.internal.FanoutProperties;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
+
+/** Registers the instances of the annotated queue consumers, and runs the consumers while the application context is running. */
+public final class QueueConsumers implements SmartInitializingSingleton, SmartLifecycle, DisposableBean {
+
+    private static final Logger LOG = LoggerFactory.getLogger(QueueConsumers.class);
+
+    private final Fanout<?> fanout;
+    private final List<ConsumerDefinition> definitions;
+    private final Duration shutdownTimeout;
+    private final List<Subscription> subscriptions = new ArrayList<>();
+    private final List<Consumer> consumers = new ArrayList<>();
+    /** Starts its thread only if a registration has to be retried. */
+    private final ScheduledExecutorService retries;
+
+    private volatile boolean running;
+
+    private record Subscription(ConsumerDefinition definition, ConsumerSpec spec) {}
+
+    /**
+     * Creates the lifecycle.
+     *
+     * @param fanout the engine
+     * @param registry the annotated beans
+     * @param properties the mode and the shutdown timeout
+     */
+    public QueueConsumers(Fanout<?> fanout, HandlerRegistry registry, FanoutProperties properties) {
+        this.fanout = fanout;
+        this.definitions = properties.appendOnly() ? List.of() : registry.consumers();
+        this.shutdownTimeout = properties.shutdownTimeout();
+        CustomizableThreadFactory threads = new CustomizableThreadFactory("fanout-instance-registration-");
+        threads.setDaemon(true);
+        this.retries = Executors.newSingleThreadScheduledExecutor(threads);
+    }
+
+    /** Registers before the relay starts: an instance misses what is published before its first registration. */
+    @Override
+    public synchronized void afterSingletonsInstantiated() {
+        definitions.forEach(definition -> subscriptions.add(new Subscription(definition, definition.consumer())));
+        Instant now = Instant.now();
+        for (ConsumerDefinition definition : definitions) {
+            InstanceSpec instance = definition.instance();
+            if (instance != null && !register(definition, instance)) {
+                LOG.info("{}: the database is unavailable; retrying the registration in the background", definition.bean());
+                // The relay may publish as soon as the database is back, ahead of the retry.
+                retry(definition, instance.start() instanceof InstanceSpec.Start.Tail ? instance.since(now) : instance);
+            }
+        }
+    }
+
+    private boolean register(ConsumerDefinition definition, InstanceSpec instance) {
+        try {
+            fanout.queue(definition.queue().name()).register(instance);
+            return true;
+        } catch (StoreUnavailableException unavailable) {
+            return false;
+        } catch (UnknownChildException unknown) {
+            throw unknownQueue(definition);
+        }
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // the task logs its own failure
+    private void retry(ConsumerDefinition definition, InstanceSpec instance) {
+        Runnable attempt = () -> {
+            try {
+                if (!register(definition, instance)) {
+                    retry(definition, instance);
+                }
+            } catch (RuntimeException failure) {
+                if (!(failure instanceof ClosedException) && !retries.isShutdown()) {
+                    LOG.error(
+                            "{}: its instance could not be registered; fix the cause and restart the application",
+                            definition.bean(),
+                            failure);
+                }
+            }
+        };
+        retries.schedule(attempt, 1, TimeUnit.SECONDS);
+    }
+
+    private static RuntimeException unknownQueue(ConsumerDefinition definition) {
+        return definition.bean()
+                .refused("there is no queue named '" + definition.queue().name()
+                        + "'; set stream to declare the queue, or correct the name");
+    }
+
+    @Override
+    public synchronized void start() {
+        if (running) {
+            return;
+        }
+        try {
+            subscriptions.forEach(subscription -> consumers.add(consume(subscription)));
+        } catch (RuntimeException failure) {
+            stop();
+            throw failure;
+        }
+        running = true;
+    }
+
+    private Consumer consume(Subscription subscription) {
+        try {
+            return fanout.queue(subscription.definition().queue().name()).consume(subscription.spec());
+        } catch (UnknownChildException unknown) {
+            throw unknownQueue(subscription.definition());
+        }
+    }
+
+    @Override
+    public synchronized void stop() {
+        long deadline = System.nanoTime() + TimeUnit.NANOSECONDS.convert(shutdownTimeout);
+        // All consumers stop claiming before the first wait.
+        consumers.forEach(consumer -> consumer.stop(Duration.ZERO));
+        consumers.forEach(consumer -> consumer.stop(Duration.ofNanos(deadline - System.nanoTime())));
+        consumers.clear();
+        running = false;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+
+    @Override
+    public int getPhase() {
+        return FanoutLifecycle.PHASE + 1;
+    }
+
+    @Override
+    public void destroy() {
+        retries.shutdownNow();
+    }
+}
