@@ -47,7 +47,8 @@ abstract sealed class Copy<P> {
      * @param generation which one
      */
     static <T> ChildSpec<T> of(ChildSpec<T> child, int generation) {
-        if (generation == 0 || !(projectionOf(child) instanceof Generations<?> store)) {
+        Generations<?> store = generation == 0 ? null : ProjectionCapabilities.generations(child);
+        if (store == null) {
             return child;
         }
         ChildSpec<T> same = ChildSpec.<T>named(child.name()).of(String.valueOf(child.stream()));

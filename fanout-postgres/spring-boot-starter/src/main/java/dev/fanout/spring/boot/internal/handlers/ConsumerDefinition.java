@@ -36,8 +36,8 @@ record ConsumerDefinition(
                 text -> ConsumerSpec.of(item -> Outcome.applied())
                         .concurrency(HandlerBean.number(text))
                         .concurrency());
-        Duration lease =
-                bean.attribute("lease", annotation.lease(), text -> ConsumerSpec.checkLease(HandlerBean.duration(text)));
+        Duration lease = bean.attribute(
+                "lease", annotation.lease(), text -> ConsumerSpec.checkLease(HandlerBean.duration(text)));
         return new ConsumerDefinition(
                 bean,
                 methods,
@@ -59,7 +59,8 @@ record ConsumerDefinition(
         ChildSpec<Connection> queue =
                 bean.attribute("delay", annotation.delay(), text -> fed.delay(HandlerBean.duration(text)));
         if (queue.stream() == null && !queue.delay().isZero()) {
-            throw bean.refused("delay belongs to the queue's declaration; set stream to declare the queue, or remove delay");
+            throw bean.refused(
+                    "delay belongs to the queue's declaration; set stream to declare the queue, or remove delay");
         }
         return queue.queue();
     }
@@ -75,7 +76,9 @@ record ConsumerDefinition(
             return null;
         }
         String tenant = bean.attribute(
-                "tenant", annotation.tenant(), text -> text.isEmpty() ? EntityRef.DEFAULT_TENANT : EntityRef.checkTenant(text));
+                "tenant",
+                annotation.tenant(),
+                text -> text.isEmpty() ? EntityRef.DEFAULT_TENANT : EntityRef.checkTenant(text));
         Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
         InstanceSpec named = bean.attribute("instance", annotation.instance(), id -> InstanceSpec.of(tenant, id));
         InstanceSpec instance = bean.attribute(
@@ -112,10 +115,10 @@ record ConsumerDefinition(
         Object target = bean.instance();
         HandlerMethods invocable =
                 methods(bean, HandlerBean.targetClass(target)).invocableOn(bean, target, methods);
-        ConsumerSpec.Handler handler = target instanceof ConsumerSpec.Handler own
-                ? own
-                : item -> invocable.handle(target, item.event(), item);
-        ConsumerSpec consumer = ConsumerSpec.of(handler).concurrency(concurrency).lease(lease);
+        ConsumerSpec.Handler handler =
+                target instanceof ConsumerSpec.Handler own ? own : item -> invocable.handle(target, item.event(), item);
+        ConsumerSpec consumer =
+                ConsumerSpec.of(handler).concurrency(concurrency).lease(lease);
         return instance == null ? consumer : consumer.instance(instance.tenant(), instance.id());
     }
 }

@@ -58,7 +58,8 @@ record HandlerBean(String name, Class<?> type, ConfigurableListableBeanFactory f
     }
 
     Object instance() {
-        return factory.getBean(ScopedProxyUtils.isScopedTarget(name) ? ScopedProxyUtils.getOriginalBeanName(name) : name);
+        return factory.getBean(
+                ScopedProxyUtils.isScopedTarget(name) ? ScopedProxyUtils.getOriginalBeanName(name) : name);
     }
 
     /** Resolves the placeholders of an annotation attribute and converts it. */

@@ -46,7 +46,8 @@ final class HandlerMethod {
     static HandlerMethod onEvent(HandlerBean bean, Class<?> owner, Method method, Role role) {
         checkCallable(bean, owner, method);
         if (method.getReturnType() != void.class && !Outcome.class.isAssignableFrom(method.getReturnType())) {
-            throw bean.refused(method, "it returns " + method.getReturnType().getSimpleName() + "; return void or Outcome");
+            throw bean.refused(
+                    method, "it returns " + method.getReturnType().getSimpleName() + "; return void or Outcome");
         }
         List<Type> parameters = new ArrayList<>();
         int payloads = 0;
@@ -76,7 +77,8 @@ final class HandlerMethod {
         List<Type> parameters = List.of(method.getGenericParameterTypes());
         if (method.getReturnType() != void.class
                 || !(parameters.isEmpty() || parameters.equals(List.of(Connection.class)))) {
-            throw bean.refused(method, "an @OnReset method must return void and take no parameter other than a Connection");
+            throw bean.refused(
+                    method, "an @OnReset method must return void and take no parameter other than a Connection");
         }
         if (!parameters.isEmpty()) {
             checkParameter(bean, method, Connection.class, role);
@@ -134,8 +136,7 @@ final class HandlerMethod {
         }
         // A method that the subclass proxy does not override would run on the proxy itself, whose fields are null.
         if (AopUtils.isCglibProxy(instance) && !isOverriddenBy(instance.getClass())) {
-            throw bean.refused(
-                    method, "the bean's proxy cannot override the method; make it public and not final");
+            throw bean.refused(method, "the bean's proxy cannot override the method; make it public and not final");
         }
         ReflectionUtils.makeAccessible(invocable);
         return new HandlerMethod(invocable, parameters);
@@ -178,7 +179,9 @@ final class HandlerMethod {
         if (type == Payload.class) {
             return event.payload();
         }
-        return type == Connection.class || type == Queue.Item.class ? context : event.payload().as(type);
+        return type == Connection.class || type == Queue.Item.class
+                ? context
+                : event.payload().as(type);
     }
 
     private @Nullable Object invoke(Object instance, @Nullable Object[] arguments) throws Exception {

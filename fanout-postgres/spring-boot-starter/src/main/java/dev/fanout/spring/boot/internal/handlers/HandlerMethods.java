@@ -105,7 +105,8 @@ final class HandlerMethods {
             return List.of(annotation.value());
         }
         for (int i = 0; i < method.getParameterCount(); i++) {
-            Class<?> parameter = ResolvableType.forMethodParameter(method, i, type).toClass();
+            Class<?> parameter =
+                    ResolvableType.forMethodParameter(method, i, type).toClass();
             FanoutEvent event = AnnotatedElementUtils.findMergedAnnotation(parameter, FanoutEvent.class);
             if (event != null) {
                 return List.of(event.type().replace("*", "\\*"));
@@ -131,7 +132,8 @@ final class HandlerMethods {
             return declared;
         }
         if (!declared.isAnyType()) {
-            throw new IllegalArgumentException("the @OnEvent methods select the event types, so the filter cannot name any");
+            throw new IllegalArgumentException(
+                    "the @OnEvent methods select the event types, so the filter cannot name any");
         }
         String[] patterns = patterns().toArray(String[]::new);
         Filter filter = patterns().contains(ANY_TYPE) ? Filter.anyType() : Filter.type(patterns[0], patterns);
@@ -159,7 +161,8 @@ final class HandlerMethods {
                         "the bean's declared type has no handler for '" + route.pattern()
                                 + "'; declare the class that has this method as the return type of the @Bean method");
             }
-            invocable.add(new Route(route.pattern(), route.types(), route.handler().invocableOn(bean, instance)));
+            invocable.add(
+                    new Route(route.pattern(), route.types(), route.handler().invocableOn(bean, instance)));
         }
         return new HandlerMethods(invocable, reset == null ? null : reset.invocableOn(bean, instance));
     }

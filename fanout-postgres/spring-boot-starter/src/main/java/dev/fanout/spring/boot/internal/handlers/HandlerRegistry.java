@@ -113,8 +113,9 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
     private void requireDeclared(HandlerBean bean) {
         factory.getBeansOfType(Fanout.class, false, false); // builds a lazy engine
         if (!declared) {
-            throw bean.refused("the application's own Fanout bean does not declare it; in the method that builds that bean,"
-                    + " apply every FanoutCustomizer bean to the builder");
+            throw bean.refused(
+                    "the application's own Fanout bean does not declare it; in the method that builds that bean,"
+                            + " apply every FanoutCustomizer bean to the builder");
         }
     }
 

@@ -24,11 +24,13 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
             return new ProjectionDefinition(bean, child, projection);
         }
         if (annotation.selfGated()) {
-            throw bean.refused("selfGated is for external stores, but the projection is transactional; remove selfGated");
+            throw bean.refused(
+                    "selfGated is for external stores, but the projection is transactional; remove selfGated");
         }
         if (child.concurrency() > 1) {
-            throw bean.refused("a transactional projection handles each partition in one transaction; remove concurrency,"
-                    + " and give stream '" + child.stream() + "' more partitions");
+            throw bean.refused(
+                    "a transactional projection handles each partition in one transaction; remove concurrency,"
+                            + " and give stream '" + child.stream() + "' more partitions");
         }
         return new ProjectionDefinition(bean, child.transactional(projection), projection);
     }
@@ -37,7 +39,8 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
         if (!TransactionalProjection.class.isAssignableFrom(bean.type())) {
             return annotation.transactional() ? Role.TRANSACTIONAL : Role.PROJECTION;
         }
-        Class<?> handle = ResolvableType.forClass(TransactionalProjection.class, bean.type()).resolveGeneric(0);
+        Class<?> handle = ResolvableType.forClass(TransactionalProjection.class, bean.type())
+                .resolveGeneric(0);
         if (handle != null && !handle.isAssignableFrom(Connection.class)) {
             throw bean.refused("it expects a " + handle.getName()
                     + " as its transaction; implement TransactionalProjection<java.sql.Connection>");
@@ -47,7 +50,8 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
                 : Role.PROJECTION;
     }
 
-    private static ChildSpec<Connection> options(HandlerBean bean, FanoutProjection annotation, HandlerMethods methods) {
+    private static ChildSpec<Connection> options(
+            HandlerBean bean, FanoutProjection annotation, HandlerMethods methods) {
         ChildSpec<Connection> named = bean.attribute("name", annotation.name(), ChildSpec::named);
         ChildSpec<Connection> attached = bean.attribute("stream", annotation.stream(), named::of);
         ChildSpec<Connection> delayed =
@@ -55,7 +59,9 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
         ChildSpec<Connection> parallel = bean.attribute(
                 "concurrency", annotation.concurrency(), text -> delayed.concurrency(HandlerBean.number(text)));
         ChildSpec<Connection> child = bean.attribute(
-                "filterFunction", annotation.filterFunction(), text -> text.isEmpty() ? parallel : parallel.filter(text));
+                "filterFunction",
+                annotation.filterFunction(),
+                text -> text.isEmpty() ? parallel : parallel.filter(text));
         Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
         child = filter.equals(Filter.anyType()) ? child : child.filter(filter);
         child = annotation.latestOnly() ? child.latestOnly() : child;

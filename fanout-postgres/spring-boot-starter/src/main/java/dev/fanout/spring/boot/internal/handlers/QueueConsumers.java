@@ -65,7 +65,9 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
         for (ConsumerDefinition definition : definitions) {
             InstanceSpec instance = definition.instance();
             if (instance != null && !register(definition, instance)) {
-                LOG.info("{}: the database is unavailable; retrying the registration in the background", definition.bean());
+                LOG.info(
+                        "{}: the database is unavailable; retrying the registration in the background",
+                        definition.bean());
                 // The relay may publish as soon as the database is back, ahead of the retry.
                 retry(definition, instance.start() instanceof InstanceSpec.Start.Tail ? instance.since(now) : instance);
             }
@@ -103,7 +105,8 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
     }
 
     private static RuntimeException unknownQueue(ConsumerDefinition definition) {
-        return definition.bean()
+        return definition
+                .bean()
                 .refused("there is no queue named '" + definition.queue().name()
                         + "'; set stream to declare the queue, or correct the name");
     }

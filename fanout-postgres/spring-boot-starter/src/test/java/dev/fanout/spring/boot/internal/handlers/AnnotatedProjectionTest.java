@@ -174,19 +174,34 @@ class AnnotatedProjectionTest {
                 .withUserConfiguration(Options.class)
                 .withPropertyValues("prefix=shop", "sku=a", "delay=2m", "threads=4", "type=order.placed")
                 .run(context -> {
-                    ChildSpec<Connection> child = new HandlerRegistry(context.getBeanFactory(), context.getEnvironment()).projections().get(0).child();
+                    ChildSpec<Connection> child = new HandlerRegistry(
+                                    context.getBeanFactory(), context.getEnvironment())
+                            .projections()
+                            .get(0)
+                            .child();
                     assertThat(child.name()).isEqualTo("shop-view");
                     assertThat(child.stream()).isEqualTo("orders");
                     assertThat(child.kind()).isEqualTo(ChildSpec.Kind.SELF_GATED);
                     assertThat(child.filter())
-                            .isEqualTo(Filter.type("order.placed").where("payload.sku").equalTo("a"));
+                            .isEqualTo(Filter.type("order.placed")
+                                    .where("payload.sku")
+                                    .equalTo("a"));
                     assertThat(child.filterFunction()).isEqualTo("all");
                     assertThat(child.delay()).isEqualTo(Duration.ofMinutes(2));
                     assertThat(child.concurrency()).isEqualTo(4);
                     assertThat(child.isLatestOnly()).isTrue();
                     assertThat(child.isFromBeginning()).isTrue();
-                    Event event = new Event(UUID.randomUUID(), EntityRef.of("order", "1"), 1, "order.placed", Payload.of("1", Codec.defaultCodec()), Map.of(), Instant.EPOCH, false);
-                    assertThatThrownBy(() -> Objects.requireNonNull(child.projection()).apply(event))
+                    Event event = new Event(
+                            UUID.randomUUID(),
+                            EntityRef.of("order", "1"),
+                            1,
+                            "order.placed",
+                            Payload.of("1", Codec.defaultCodec()),
+                            Map.of(),
+                            Instant.EPOCH,
+                            false);
+                    assertThatThrownBy(() ->
+                                    Objects.requireNonNull(child.projection()).apply(event))
                             .isSameAs(Failing.FAILURE);
                 });
     }
@@ -306,8 +321,15 @@ class AnnotatedProjectionTest {
 
     @Test
     void handlersAreCalledThroughTheirProxiesEvenWithLazyInitialization() {
-        runner(database.dataSource(), Transactions.class, Subclassed.class, JdkProxied.class, Direct.class, Scoped.class)
-                .withInitializer(context -> context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+        runner(
+                        database.dataSource(),
+                        Transactions.class,
+                        Subclassed.class,
+                        JdkProxied.class,
+                        Direct.class,
+                        Scoped.class)
+                .withInitializer(context ->
+                        context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
                 .run(context -> {
                     deliver(context, "order.placed", 1);
                     assertThat(Advised.IN_TRANSACTION)
@@ -323,9 +345,11 @@ class AnnotatedProjectionTest {
 
         assertThat(RuntimeHintsPredicates.reflection().onType(Line.class)).accepts(hints);
         assertThat(RuntimeHintsPredicates.reflection().onType(Paid.class)).accepts(hints);
-        assertThat(Objects.requireNonNull(hints.reflection().getTypeHint(Failing.class)).methods())
+        assertThat(Objects.requireNonNull(hints.reflection().getTypeHint(Failing.class))
+                        .methods())
                 .anyMatch(method -> method.getName().equals("fail"));
-        assertThat(Objects.requireNonNull(hints.reflection().getTypeHint(Table.class)).methods())
+        assertThat(Objects.requireNonNull(hints.reflection().getTypeHint(Table.class))
+                        .methods())
                 .anyMatch(method -> method.getName().equals("empty"));
     }
 }

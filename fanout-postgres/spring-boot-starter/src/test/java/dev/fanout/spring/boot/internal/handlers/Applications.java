@@ -50,7 +50,8 @@ final class Applications {
 
     /** Appends to order 1 and waits for all children. */
     static Map<String, Applied> deliver(ApplicationContext context, String type, Object payload) throws Exception {
-        return engine(context).awaitApplied(append(context, Append.to("order", "1").event(type, payload)), TIMEOUT);
+        return engine(context)
+                .awaitApplied(append(context, Append.to("order", "1").event(type, payload)), TIMEOUT);
     }
 
     static Rebuild rebuild(ApplicationContext context, String child, Rebuilds.Option... options) {

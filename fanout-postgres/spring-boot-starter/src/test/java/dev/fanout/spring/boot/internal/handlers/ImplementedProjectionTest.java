@@ -107,10 +107,15 @@ class ImplementedProjectionTest {
             assertThat(((Batches) context.getBean("batches")).calls).containsExactly("batch", "reset", "batch");
             assertThat(((Batches) context.getBean("joined")).calls).containsExactly("batch", "reset", "batch");
             try (Connection connection = database.connect()) {
-                assertThat(context.getBean(Rollup.class).total(connection, "all").orElseThrow().count()).isOne();
+                assertThat(context.getBean(Rollup.class)
+                                .total(connection, "all")
+                                .orElseThrow()
+                                .count())
+                        .isOne();
             }
             assertThatThrownBy(() -> rebuild(context, "lambda")).hasMessageContaining("is not rebuilt");
-            assertThatThrownBy(() -> rebuild(context, "batches", Rebuilds.Option.BESIDE)).hasMessageContaining("Generations");
+            assertThatThrownBy(() -> rebuild(context, "batches", Rebuilds.Option.BESIDE))
+                    .hasMessageContaining("Generations");
         });
     }
 

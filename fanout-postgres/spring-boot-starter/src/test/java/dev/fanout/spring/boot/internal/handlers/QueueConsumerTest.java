@@ -83,13 +83,16 @@ class QueueConsumerTest {
             append(context, Append.to("order", "1").event("order.noted", 1).event("order.placed", "ann"));
             append(context, Append.to(new EntityRef("acme", "order", "1")).event("order.noted", 1));
             await().untilAsserted(() -> assertThat(emails.sent).containsExactly("default ann"));
-            await().untilAsserted(() -> assertThat(context.getBean(Audit.class).types).containsExactly("order.noted"));
+            await().untilAsserted(
+                            () -> assertThat(context.getBean(Audit.class).types).containsExactly("order.noted"));
 
             context.stop();
             engine(context).start();
             deliver(context, "order.placed", "bob");
             Queue queue = engine(context).queue("emails");
-            assertThat(queue.release(queue.claim("default", 1, Duration.ofMinutes(1)), Duration.ZERO).done()).hasSize(1);
+            assertThat(queue.release(queue.claim("default", 1, Duration.ofMinutes(1)), Duration.ZERO)
+                            .done())
+                    .hasSize(1);
             assertThat(emails.sent).hasSize(1);
 
             context.start();
@@ -118,21 +121,26 @@ class QueueConsumerTest {
             assertThat(queue.instances(10)).isEmpty();
             queue.register(List.of(InstanceSpec.of("ann"), InstanceSpec.of("bob")));
             append(context, Append.to("order", "1").event("order.noted", 1).event("order.placed", 1));
-            await().untilAsserted(() -> assertThat(context.getBean(Reviews.class).reviewers).containsExactlyInAnyOrder("ann", "bob"));
+            await().untilAsserted(() ->
+                    assertThat(context.getBean(Reviews.class).reviewers).containsExactlyInAnyOrder("ann", "bob"));
             assertThat(queue.dead("ann", 10)).isEmpty();
         });
     }
 
     @Test
     void anAppendOnlyProcessConsumesNothing() {
-        runner(database.dataSource(), Reviews.class).withPropertyValues("fanout.append-only=true").run(context -> {
-            Queue queue = engine(context).queue("reviews");
-            queue.register(InstanceSpec.of("ann"));
-            engine(context).start();
-            deliver(context, "order.placed", 1);
-            await().during(Duration.ofSeconds(1)).until(() -> context.getBean(Reviews.class).reviewers.isEmpty());
-            assertThat(queue.claim(10, Duration.ofMinutes(1))).hasSize(1);
-        });
+        runner(database.dataSource(), Reviews.class)
+                .withPropertyValues("fanout.append-only=true")
+                .run(context -> {
+                    Queue queue = engine(context).queue("reviews");
+                    queue.register(InstanceSpec.of("ann"));
+                    engine(context).start();
+                    deliver(context, "order.placed", 1);
+                    await().during(Duration.ofSeconds(1))
+                            .until(() ->
+                                    context.getBean(Reviews.class).reviewers.isEmpty());
+                    assertThat(queue.claim(10, Duration.ofMinutes(1))).hasSize(1);
+                });
     }
 
     @Test
@@ -145,9 +153,11 @@ class QueueConsumerTest {
                         proxy.resume();
                         await().atMost(Applications.TIMEOUT)
                                 .ignoreExceptions()
-                                .until(() -> append(context, Append.to("order", "1").event("order.placed", "ann")) != null);
+                                .until(() ->
+                                        append(context, Append.to("order", "1").event("order.placed", "ann")) != null);
                         await().atMost(Applications.TIMEOUT)
-                                .untilAsserted(() -> assertThat(context.getBean(Emails.class).sent).contains("default ann"));
+                                .untilAsserted(() -> assertThat(context.getBean(Emails.class).sent)
+                                        .contains("default ann"));
                     });
         }
     }
