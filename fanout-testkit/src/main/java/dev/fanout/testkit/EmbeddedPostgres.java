@@ -36,6 +36,7 @@ public final class EmbeddedPostgres implements PostgresServer {
     private final ScratchDirectory scratch;
     private final Map<String, String> settings;
     private final Thread atExit = new Thread(this::discard, "fanout-testkit-exit");
+    private volatile boolean hookRemoved;
     private volatile int port;
     private volatile @Nullable PostgresProcess process;
 
@@ -177,11 +178,22 @@ public final class EmbeddedPostgres implements PostgresServer {
         signal(pid, Signal.CONT);
     }
 
+    /**
+     * Keeps the server running while the JVM shuts down, for a caller whose own shutdown hook still needs it. That caller must
+     * {@link #close()} it.
+     */
+    public void removeShutdownHook() {
+        Runtime.getRuntime().removeShutdownHook(atExit);
+        hookRemoved = true;
+    }
+
     /** Stops it without ceremony and deletes its data. Closing again does nothing. */
     @Override
     public void close() {
         try {
-            Runtime.getRuntime().removeShutdownHook(atExit);
+            if (!hookRemoved) {
+                Runtime.getRuntime().removeShutdownHook(atExit);
+            }
         } catch (IllegalStateException shuttingDown) {
             return;
         }
