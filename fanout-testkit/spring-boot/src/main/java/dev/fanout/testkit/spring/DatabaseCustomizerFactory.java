@@ -57,7 +57,8 @@ final class DatabaseCustomizerFactory implements ContextCustomizerFactory {
             beans.registerSingleton("fanoutTester", new FanoutTester(() -> context.getBean(Fanout.class)));
             context.getEnvironment()
                     .getPropertySources()
-                    .addFirst(new MapPropertySource("fanoutTestDatabase", properties(database, context.getEnvironment())));
+                    .addFirst(new MapPropertySource(
+                            "fanoutTestDatabase", properties(database, context.getEnvironment())));
         }
 
         private static Map<String, Object> properties(TestDatabase database, Environment environment) {

@@ -89,20 +89,25 @@ public final class FanoutTester {
             if (reasons.isEmpty()) {
                 return state;
             }
-            throw new AssertionError(failure + " after " + timeout.toMillis() + " ms:\n  " + String.join("\n  ", reasons), late);
+            throw new AssertionError(
+                    failure + " after " + timeout.toMillis() + " ms:\n  " + String.join("\n  ", reasons), late);
         }
     }
 
     private static List<String> backlog(Status status) {
         List<String> reasons = new ArrayList<>();
         if (status.waiting() > 0) {
-            reasons.add(status.waiting() + " event(s) wait in the outbox; is the context stopped, or fanout.append-only set?");
+            reasons.add(status.waiting()
+                    + " event(s) wait in the outbox; is the context stopped, or fanout.append-only set?");
         }
         for (Status.Child child : status.children()) {
             if (child.lag().events() > 0) {
-                reasons.add("child '" + child.child() + "' is " + child.lag().events() + " event(s) behind in partition "
-                        + child.partition()
-                        + child.failure().map(last -> "; last failure: " + last.cause()).orElse(""));
+                reasons.add(
+                        "child '" + child.child() + "' is " + child.lag().events() + " event(s) behind in partition "
+                                + child.partition()
+                                + child.failure()
+                                        .map(last -> "; last failure: " + last.cause())
+                                        .orElse(""));
             }
         }
         return reasons;

@@ -65,14 +65,20 @@ class AutoConfigureFanoutTest {
 
         @Bean
         FanoutCustomizer children() {
-            return builder -> builder.child("view", child -> child.of("orders").projection(event -> {
-                        if (down) {
-                            throw new IllegalStateException("the index is down");
-                        }
-                        viewed.add(event.entity().id());
-                        return Outcome.applied();
-                    }))
-                    .child("reminder", child -> child.of("orders").delay(Duration.ofHours(1)).projection(event -> Outcome.applied()))
+            return builder -> builder.child(
+                            "view",
+                            child -> child.of("orders").projection(event -> {
+                                if (down) {
+                                    throw new IllegalStateException("the index is down");
+                                }
+                                viewed.add(event.entity().id());
+                                return Outcome.applied();
+                            }))
+                    .child(
+                            "reminder",
+                            child -> child.of("orders")
+                                    .delay(Duration.ofHours(1))
+                                    .projection(event -> Outcome.applied()))
                     .child("mail", child -> child.of("orders").queue());
         }
     }
@@ -91,8 +97,9 @@ class AutoConfigureFanoutTest {
         shop.down = true;
         try {
             place("2");
-            await().atMost(PATIENCE).untilAsserted(() -> assertThatThrownBy(() -> tester.awaitCaughtUp(SHORT))
-                    .hasMessageContainingAll("child 'view' is 1 event(s) behind", "the index is down"));
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThatThrownBy(() -> tester.awaitCaughtUp(SHORT))
+                            .hasMessageContainingAll("child 'view' is 1 event(s) behind", "the index is down"));
         } finally {
             shop.down = false;
         }
@@ -106,7 +113,8 @@ class AutoConfigureFanoutTest {
         mail.register(InstanceSpec.of("smtp"));
         place("3");
         tester.awaitCaughtUp();
-        assertThatThrownBy(() -> tester.awaitQueueEmpty("mail", SHORT)).hasMessageContaining("instance 'smtp' has 1 item(s)");
+        assertThatThrownBy(() -> tester.awaitQueueEmpty("mail", SHORT))
+                .hasMessageContaining("instance 'smtp' has 1 item(s)");
 
         mail.acknowledge(mail.claim(10, PATIENCE));
 
@@ -135,7 +143,8 @@ class AutoConfigureFanoutTest {
     }
 
     private static void assertOwnDatabase(JdbcTemplate jdbc, TestDatabase database) {
-        assertThat(jdbc.queryForObject("SELECT current_database()", String.class)).isEqualTo(database.name());
+        assertThat(jdbc.queryForObject("SELECT current_database()", String.class))
+                .isEqualTo(database.name());
         assertThat(DATABASES.add(database.name())).isTrue();
     }
 

@@ -21,12 +21,15 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
@@ -37,8 +40,10 @@ import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.util.ClassUtils;
 
 @FanoutTest
+@Tag("long")
 class FanoutLifecycleTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -88,6 +93,43 @@ class FanoutLifecycleTest {
                 Drained.await(fanout(context), PATIENCE);
             }
             assertThat(delivered).containsExactly("0", "1", "2");
+        });
+    }
+
+    @Test
+    void a_paused_context_delivers_again_after_a_restart() {
+        runner().run(context -> {
+            // Spring 7 pauses and restarts cached test contexts. Spring 6 only stops and starts.
+            Object source = context.getSourceApplicationContext();
+            boolean pauses = ClassUtils.hasMethod(source.getClass(), "pause");
+            source.getClass().getMethod(pauses ? "pause" : "stop").invoke(source);
+            assertThat(database.number("SELECT count(*) FROM fanout.node")).isZero();
+
+            source.getClass().getMethod(pauses ? "restart" : "start").invoke(source);
+
+            appendAndDrain(context, "1");
+            assertThat(delivered).containsExactly("1");
+        });
+    }
+
+    @Test
+    void a_start_during_a_stop_takes_effect_after_the_running_delivery() {
+        Semaphore finish = new Semaphore(0);
+        onDelivery = finish::acquireUninterruptibly;
+        runner().run(context -> {
+            append(context, "1");
+            await().atMost(PATIENCE).until(finish::hasQueuedThreads);
+            CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+            new Thread(() -> stopped.complete(fanout(context).stop(PATIENCE))).start();
+            await().atMost(PATIENCE)
+                    .until(() -> database.number("SELECT count(*) FROM fanout.node WHERE children = '{}'") == 1);
+
+            fanout(context).start();
+            finish.release(2);
+
+            assertThat(stopped).succeedsWithin(PATIENCE).isEqualTo(true);
+            appendAndDrain(context, "2");
+            assertThat(delivered).containsExactly("1", "2");
         });
     }
 
