@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import java.io.Flushable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -29,7 +30,7 @@ public interface TransactionalProjection<T> {
 
     /**
      * Takes a slab of events at once, in order. Override it to write in bulk; by default the events are applied one
-     * after another.
+     * after another, and a transaction handle that is {@link Flushable} is flushed after each.
      *
      * @param slab the events in log order, at least one
      * @param tx the delivery's own transaction
@@ -44,6 +45,9 @@ public interface TransactionalProjection<T> {
             outcomes.add(outcome);
             if (!outcome.acknowledged()) {
                 break;
+            }
+            if (tx instanceof Flushable buffered) {
+                buffered.flush();
             }
         }
         return outcomes;

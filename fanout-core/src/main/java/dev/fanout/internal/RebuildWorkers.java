@@ -155,7 +155,7 @@ record RebuildWorkers<T>(Store<T> store, Parts<T> parts, Roster<T> roster) {
             Projection foreign = serving.projection();
             if (table != null) {
                 Copy.openTables(serving);
-                store.appends().inTransaction(tx -> {
+                store.resetProjection(tx -> {
                     table.reset(tx);
                     return true;
                 });

@@ -49,6 +49,16 @@ public interface Store<T> extends AutoCloseable {
     Appends<T> appends();
 
     /**
+     * Runs the reset of a transactional projection in a transaction, and commits it. The default uses {@link Appends#inTransaction}.
+     *
+     * @param reset empties the projection's tables
+     * @throws Exception what the reset threw; the transaction is then rolled back
+     */
+    default void resetProjection(Appends.Work<T, ?> reset) throws Exception {
+        appends().inTransaction(reset);
+    }
+
+    /**
      * Returns the relay's side: from the outbox to the log.
      *
      * @return the same each time

@@ -3,6 +3,7 @@ package dev.fanout.postgres;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
 import dev.fanout.postgres.internal.Database;
 import dev.fanout.postgres.internal.DirectConnections;
@@ -44,6 +45,7 @@ import dev.fanout.spi.Tenants;
 import dev.fanout.spi.Wakes;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -90,18 +92,21 @@ public final class PostgresStore implements Store<Connection> {
     private final PostgresLeases leases;
     private final PostgresWakes wakes;
     private final AtomicBoolean taken = new AtomicBoolean();
+    private final @Nullable DeliveryInterceptor interceptor;
+    private volatile List<String> transactionalProjections = List.of();
 
     private PostgresStore(Builder settings) {
         Database database =
                 new Database(settings.schema, settings.pool, DirectConnections.of(settings.pool, settings.direct));
         this.ownPool = settings.ownPool;
+        this.interceptor = settings.interceptor;
         this.opening = new Opening(database, settings.mode);
         this.appends = new PostgresAppends(database);
         this.untold = new UntoldTenants(database, platform);
         this.outbox = new PostgresOutbox(database, untold);
         this.log = new PostgresLog(database);
         this.tenants = new PostgresTenants(database);
-        this.cursors = new PostgresCursors(database, settings.deliveries());
+        this.cursors = new PostgresCursors(database, settings.deliveries(), interceptor);
         this.parked = new PostgresParked(database);
         this.attachments = new PostgresAttachments(database);
         this.queues = new PostgresQueues(database);
@@ -227,12 +232,24 @@ public final class PostgresStore implements Store<Connection> {
 
     @Override
     public Layout open(Declaration declaration) {
+        transactionalProjections = declaration.children().stream()
+                .filter(child -> child.kind().equalsIgnoreCase(ChildSpec.Kind.TRANSACTIONAL.name()))
+                .map(Declaration.Child::name)
+                .toList();
         return opening.open(declaration);
     }
 
     @Override
     public void checkMayRun() {
+        if (interceptor != null && !transactionalProjections.isEmpty()) {
+            interceptor.check(transactionalProjections);
+        }
         opening.checkMayRun();
+    }
+
+    @Override
+    public void resetProjection(Appends.Work<Connection, ?> reset) throws Exception {
+        cursors.reset(reset);
     }
 
     @Override
@@ -344,6 +361,7 @@ public final class PostgresStore implements Store<Connection> {
         private MigrationMode mode = MigrationMode.MIGRATE;
         private @Nullable DataSource direct;
         private @Nullable Integer deliveries;
+        private @Nullable DeliveryInterceptor interceptor;
 
         private Builder(DataSource pool, @Nullable HikariDataSource ownPool) {
             this.pool = pool;
@@ -403,6 +421,17 @@ public final class PostgresStore implements Store<Connection> {
                 throw new IllegalArgumentException("transactionalDeliveries must be at least 1, not " + atOnce);
             }
             this.deliveries = atOnce;
+            return this;
+        }
+
+        /**
+         * Sets the interceptor that wraps the transactions of transactional projections. The Spring Boot starter sets one.
+         *
+         * @param value the interceptor, which replaces an earlier one; by default there is none
+         * @return this
+         */
+        public Builder deliveryInterceptor(DeliveryInterceptor value) {
+            this.interceptor = Objects.requireNonNull(value, "value");
             return this;
         }
 

@@ -23,7 +23,7 @@ final class BackendCancel {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackendCancel.class);
 
-    private final @Nullable QueryExecutor executor;
+    private @Nullable QueryExecutor executor;
 
     /** Must be created while the connection is open, because a closed connection cannot be unwrapped. */
     BackendCancel(Connection connection) {
@@ -39,6 +39,11 @@ final class BackendCancel {
             LOG.debug("the connection cannot be unwrapped, so its statements cannot be cancelled", e);
             return null;
         }
+    }
+
+    /** Prevents any later cancel request. */
+    void disarm() {
+        executor = null;
     }
 
     /** Sends a cancel request if the driver has closed the connection after a timeout or an I/O error. Does not block. */

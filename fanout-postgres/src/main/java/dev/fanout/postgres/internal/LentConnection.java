@@ -26,7 +26,7 @@ import java.util.concurrent.Executor;
  * projection that did would lose its effects while the cursor moved on, or write them without it, and nobody would notice.
  * Savepoints are the projection's to use.
  */
-final class LentConnection implements Connection {
+class LentConnection implements Connection {
 
     private final Connection connection;
     private final Idleness idleness;
@@ -49,7 +49,7 @@ final class LentConnection implements Connection {
         return idleness;
     }
 
-    private static SQLException refusal(String call) {
+    static SQLException refusal(String call) {
         return new SQLFeatureNotSupportedException(
                 call + " within a transactional projection: the transaction is the"
                         + " delivery's, and ends with it; return Outcome.failed(..) or throw to roll it back, or use a savepoint");

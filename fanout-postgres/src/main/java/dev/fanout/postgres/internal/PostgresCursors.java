@@ -4,7 +4,9 @@ package dev.fanout.postgres.internal;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.HandlerTimeoutException;
+import dev.fanout.postgres.DeliveryInterceptor;
 import dev.fanout.postgres.SqlFailedException;
+import dev.fanout.spi.Appends;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
@@ -18,6 +20,8 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Cursors and gates, as ledgers: a step inserts the new row and removes the one that it replaces, and the highest counts. A row
@@ -48,6 +52,7 @@ public final class PostgresCursors implements Cursors<Connection> {
     private final Statements statements;
     private final UsualSteps usual;
     private final Turns turns;
+    private final @Nullable DeliveryInterceptor interceptor;
 
     /**
      * Makes the cursors.
@@ -56,6 +61,18 @@ public final class PostgresCursors implements Cursors<Connection> {
      * @param deliveries how many transactional deliveries may hold a connection at a time
      */
     public PostgresCursors(Database database, int deliveries) {
+        this(database, deliveries, null);
+    }
+
+    /**
+     * Makes the cursors with an interceptor.
+     *
+     * @param database the shared parts of the store
+     * @param deliveries how many transactional deliveries may hold a connection at a time
+     * @param interceptor wraps the transactions of transactional projections, or null
+     */
+    public PostgresCursors(Database database, int deliveries, @Nullable DeliveryInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.database = database;
         this.sessions = database.sessions();
         this.statements = database.statements();
@@ -174,8 +191,8 @@ public final class PostgresCursors implements Cursors<Connection> {
     public boolean advance(String child, Delivery<Connection> delivery) throws Exception {
         turns.take(child);
         try {
-            return sessions.<Boolean, Exception>shared(
-                    "delivering", (connection, limit) -> deliver(connection, limit, delivery));
+            return sessions.<Boolean, Exception>committing(
+                    "delivering", (connection, limit, cancel) -> deliver(connection, limit, cancel, delivery));
         } catch (Failed failed) {
             throw failed.asThrown();
         } catch (Nothing nothing) {
@@ -190,24 +207,90 @@ public final class PostgresCursors implements Cursors<Connection> {
         return ((LentConnection) tx).idleness().patience();
     }
 
-    private boolean deliver(Connection connection, AnswerLimit limit, Delivery<Connection> delivery) throws Exception {
+    private boolean deliver(
+            Connection connection, AnswerLimit limit, BackendCancel cancel, Delivery<Connection> delivery)
+            throws Exception {
         limit.set();
         try (PreparedStatement begin = connection.prepareStatement(statements.get("begin-delivery"))) {
             Parameters.of(begin).add(database.idleTimeout());
             begin.execute();
         }
         limit.lend(database.settings().handlerTimeout());
-        LentConnection lent = new LentConnection(connection, new Idleness(database.idleLimit()));
-        Advance advance = applied(lent, delivery);
-        boolean isGone = connection.isClosed();
-        boolean isOver = lent.idleness().isOver();
-        limit.set();
+        Idleness idleness = new Idleness(database.idleLimit());
+        if (interceptor == null) {
+            writeCheckpoint(connection, limit, idleness, applied(new LentConnection(connection, idleness), delivery));
+            return true;
+        }
+        InterceptedTransaction.Steps steps = new InterceptedTransaction.Steps() {
+            private @Nullable Advance advance;
+
+            @Override
+            public void work(LentConnection tx) throws Failed, Nothing {
+                advance = applied(tx, delivery);
+            }
+
+            @Override
+            public void beforeCommit() {
+                writeCheckpoint(connection, limit, idleness, Objects.requireNonNull(advance));
+                // Cancelling the commit would expose the data before a synchronous standby has it.
+                cancel.disarm();
+            }
+
+            @Override
+            public void afterCommit() {
+                limit.lend(database.settings().handlerTimeout());
+            }
+        };
+        new InterceptedTransaction(connection, idleness, steps)
+                .run(interceptor, lost -> judged(lost, true, idleness.isOver()));
+        return true;
+    }
+
+    private void writeCheckpoint(Connection connection, AnswerLimit limit, Idleness idleness, Advance advance) {
+        boolean isGone = false;
+        boolean isOver = idleness.isOver();
         try {
+            isGone = connection.isClosed();
+            limit.set();
             new AdvanceCall(database, advance).run(connection, "end-delivery", List.of(database.idleTimeout()), 1);
         } catch (SQLException e) {
             throw judged(e, isGone, isOver);
         }
-        return true;
+    }
+
+    /**
+     * Runs the reset of a transactional projection through the interceptor, and commits it.
+     *
+     * @param reset empties the projection's tables
+     * @throws Exception what the reset threw
+     */
+    public void reset(Appends.Work<Connection, ?> reset) throws Exception {
+        if (interceptor == null) {
+            sessions.lend("running a transaction", reset);
+            return;
+        }
+        String what = "resetting a projection";
+        sessions.<Boolean, Exception>committing(what, (connection, limit, cancel) -> {
+            InterceptedTransaction.Steps steps = new InterceptedTransaction.Steps() {
+                @Override
+                public void work(LentConnection tx) throws Exception {
+                    reset.in(tx);
+                }
+
+                @Override
+                public void beforeCommit() {
+                    try {
+                        Sessions.refuseIfFailed(connection);
+                    } catch (SQLException e) {
+                        throw SqlFailures.of(what, e);
+                    }
+                    cancel.disarm();
+                }
+            };
+            new InterceptedTransaction(connection, new Idleness(database.idleLimit()), steps)
+                    .run(interceptor, lost -> SqlFailures.of(what, lost));
+            return true;
+        });
     }
 
     /** A connection that the delivery itself has lost says nothing of the database. */

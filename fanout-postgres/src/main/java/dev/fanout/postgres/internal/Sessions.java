@@ -78,6 +78,18 @@ public final class Sessions {
     }
 
     /**
+     * A {@link SharedStep} that may commit by itself. It disarms the cancel request before it does.
+     *
+     * @param <R> what it returns
+     * @param <X> what it may throw besides
+     */
+    @FunctionalInterface
+    interface CommittingStep<R, X extends Exception> {
+
+        R on(Connection connection, AnswerLimit limit, BackendCancel cancel) throws SQLException, X;
+    }
+
+    /**
      * Runs statements that each commit by themselves. Statements that are sent together commit together; where the driver's
      * options do not ensure that, the whole step runs in one explicit transaction, which costs a second round trip.
      *
@@ -171,10 +183,15 @@ public final class Sessions {
      * @throws X what the step threw
      */
     <R, X extends Exception> R shared(String what, SharedStep<R, X> step) throws X {
+        return this.<R, X>committing(what, (connection, limit, cancel) -> step.on(connection, limit));
+    }
+
+    /** Like {@link #shared(String, SharedStep)}, for a step that may commit by itself. */
+    <R, X extends Exception> R committing(String what, CommittingStep<R, X> step) throws X {
         return shared(what, source::borrow, step);
     }
 
-    private <R, X extends Exception> R shared(String what, Attempts.Source from, SharedStep<R, X> step) throws X {
+    private <R, X extends Exception> R shared(String what, Attempts.Source from, CommittingStep<R, X> step) throws X {
         try (Connection connection = from.connect()) {
             Standby.refuse(connection);
             AnswerLimit limit = new AnswerLimit(connection, answer.get());
@@ -200,10 +217,10 @@ public final class Sessions {
     }
 
     private static <R, X extends Exception> R cancelledIfAbandoned(
-            Connection connection, AnswerLimit limit, SharedStep<R, X> step) throws SQLException, X {
+            Connection connection, AnswerLimit limit, CommittingStep<R, X> step) throws SQLException, X {
         BackendCancel cancel = new BackendCancel(connection);
         try {
-            return step.on(connection, limit);
+            return step.on(connection, limit, cancel);
         } finally {
             cancel.ifClosed();
         }
@@ -221,7 +238,7 @@ public final class Sessions {
      */
     public <R> R lend(String what, Appends.Work<Connection, R> work) throws Exception {
         try {
-            return this.<R, RuntimeException>shared(what, source::borrowForApplication, (connection, limit) -> {
+            return this.<R, RuntimeException>shared(what, source::borrowForApplication, (connection, limit, cancel) -> {
                 R result = carried(work, connection);
                 refuseIfFailed(connection);
                 return result;
@@ -232,7 +249,7 @@ public final class Sessions {
     }
 
     /** The driver answers the commit of a failed transaction as if it had been one, though the server rolls back. */
-    private static void refuseIfFailed(Connection connection) throws SQLException {
+    static void refuseIfFailed(Connection connection) throws SQLException {
         if (!connection.getAutoCommit() && isFailed(connection)) {
             throw new FanoutException(
                     "nothing was committed: a statement of the transaction failed, and the work went on"

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.autoconfigure;
+
+import dev.fanout.spring.boot.PostgresStoreCustomizer;
+import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.annotation.Order;
+
+/** Runs each delivery to a transactional projection as a transaction of the application's transaction manager. */
+@AutoConfiguration(after = FanoutAutoConfiguration.class)
+@ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
+@ConditionalOnSingleCandidate(DataSource.class)
+public final class FanoutTransactionAutoConfiguration {
+
+    FanoutTransactionAutoConfiguration() {}
+
+    /** Ordered before the application's customizers, so that they can replace the interceptor. */
+    @Bean
+    @Order(0)
+    @ConditionalOnMissingBean(name = "fanoutTransactionCustomizer")
+    PostgresStoreCustomizer fanoutTransactionCustomizer(ListableBeanFactory beans, DataSource dataSource) {
+        return store -> store.deliveryInterceptor(new SpringDeliveryInterceptor(beans, dataSource));
+    }
+}

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.transaction;
+
+import java.sql.Connection;
+import org.springframework.transaction.PlatformTransactionManager;
+
+/** Makes a transaction manager begin its next transaction on a given connection, instead of one from the pool. */
+interface ConnectionBinder {
+
+    PlatformTransactionManager manager();
+
+    /** Binds the connection to the current thread until the result is closed. */
+    Binding bind(Connection connection);
+
+    /** The resources that are bound to the thread for one transaction. */
+    @FunctionalInterface
+    interface Binding extends AutoCloseable {
+
+        /** Called when the transaction has begun, before the projection runs. */
+        default void afterBegin() {}
+
+        /** Called after each event of a batch. */
+        default void afterEvent() {}
+
+        @Override
+        void close();
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.transaction;
+
+import dev.fanout.postgres.DeliveryInterceptor;
+import java.sql.Connection;
+import java.util.List;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Runs each delivery in the application's own transaction manager, on the delivery's connection.
+ *
+ * <p>The manager begins and commits a real new transaction. Propagation, synchronizations, transaction listeners and Hibernate's
+ * flush and caches therefore behave as in any {@code @Transactional} method. The manager's commit writes the checkpoint.
+ */
+public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
+
+    private final ListableBeanFactory beans;
+    private final DataSource dataSource;
+    private volatile @Nullable ConnectionBinder binder;
+
+    /**
+     * Creates the interceptor. It looks up the transaction manager on first use, which avoids bean cycles.
+     *
+     * @param beans the application's beans
+     * @param dataSource the store's data source
+     */
+    public SpringDeliveryInterceptor(ListableBeanFactory beans, DataSource dataSource) {
+        this.beans = beans;
+        this.dataSource = dataSource;
+    }
+
+    @Override
+    public void check(List<String> projections) {
+        binder = new TransactionManagers(beans, dataSource, "the transactional projections " + projections).binder();
+    }
+
+    @Override
+    public void intercept(Connection connection, Work work) throws Exception {
+        ConnectionBinder known = binder;
+        if (known == null) {
+            known = new TransactionManagers(beans, dataSource, "a transactional projection").binder();
+            binder = known;
+        }
+        PlatformTransactionManager manager = known.manager();
+        try (ConnectionBinder.Binding binding = known.bind(connection)) {
+            DefaultTransactionDefinition definition = new DefaultTransactionDefinition();
+            definition.setName("fanout.delivery");
+            TransactionStatus status = manager.getTransaction(definition);
+            try {
+                requireAdopted(connection, status);
+                binding.afterBegin();
+                work.run(() -> {
+                    refuseRollbackOnly(status);
+                    binding.afterEvent();
+                });
+                refuseRollbackOnly(status);
+                TransactionSynchronizationManager.registerSynchronization(new RollbackOnlyGuard(status));
+            } catch (Throwable e) {
+                manager.rollback(status);
+                throw e;
+            }
+            manager.commit(status);
+        }
+    }
+
+    /** A customized manager might take a connection from the pool. Its writes would then commit without the checkpoint. */
+    private void requireAdopted(Connection connection, TransactionStatus status) {
+        Object bound = TransactionSynchronizationManager.getResource(TransactionManagers.resourceKey(dataSource));
+        if (!status.isNewTransaction()
+                || !(bound instanceof ConnectionHolder holder)
+                || !connection.equals(holder.getConnection())) {
+            throw new IllegalTransactionStateException("the transaction manager did not begin its transaction on the"
+                    + " delivery's connection: use a standard JdbcTransactionManager or JpaTransactionManager");
+        }
+    }
+
+    private static void refuseRollbackOnly(TransactionStatus status) {
+        if (status.isRollbackOnly()) {
+            throw new UnexpectedRollbackException("the delivery's transaction was marked rollback-only, usually because"
+                    + " a @Transactional method or a JPA call threw and the projection caught the exception: let the"
+                    + " exception propagate, or use noRollbackFor, NESTED or REQUIRES_NEW");
+        }
+    }
+
+    /** Runs last. The JDBC manager would commit a transaction that a before-commit callback marked rollback-only. */
+    private record RollbackOnlyGuard(TransactionStatus status) implements TransactionSynchronization {
+
+        @Override
+        public void beforeCommit(boolean readOnly) {
+            refuseRollbackOnly(status);
+        }
+    }
+}

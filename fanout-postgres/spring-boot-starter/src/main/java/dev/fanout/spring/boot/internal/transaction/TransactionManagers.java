@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.transaction;
+
+import dev.fanout.StartRefusedException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.vendor.HibernateJpaDialect;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.annotation.TransactionManagementConfigurer;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
+import org.springframework.util.ClassUtils;
+
+/** Finds the transaction manager of fanout's data source, and refuses one that cannot adopt a delivery's connection. */
+final class TransactionManagers {
+
+    private static final boolean JPA_PRESENT = isPresent("jakarta.persistence.EntityManager")
+            && isPresent("org.springframework.orm.jpa.JpaTransactionManager");
+
+    private final ListableBeanFactory beans;
+    private final DataSource dataSource;
+    private final String subject;
+
+    /** The subject names the affected projections in a refusal. */
+    TransactionManagers(ListableBeanFactory beans, DataSource dataSource, String subject) {
+        this.beans = beans;
+        this.dataSource = dataSource;
+        this.subject = subject;
+    }
+
+    private static boolean isPresent(String name) {
+        return ClassUtils.isPresent(name, TransactionManagers.class.getClassLoader());
+    }
+
+    /** Returns the key under which Spring binds the data source's connection. */
+    static Object resourceKey(DataSource dataSource) {
+        DataSource target =
+                dataSource instanceof TransactionAwareDataSourceProxy proxy ? proxy.getTargetDataSource() : null;
+        return TransactionSynchronizationUtils.unwrapResourceIfNecessary(target == null ? dataSource : target);
+    }
+
+    ConnectionBinder binder() {
+        Object manager = select();
+        if (manager instanceof AbstractPlatformTransactionManager configurable
+                && configurable.getTransactionSynchronization()
+                        == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
+            throw refusal("the transaction manager has synchronization turned off. Turn it on");
+        }
+        if (manager instanceof DataSourceTransactionManager jdbc) {
+            return new JdbcBinder(jdbc);
+        }
+        ConnectionBinder binder = Jpa.binder(manager);
+        if (binder == null) {
+            throw refusal("the JpaTransactionManager does not use Hibernate with HibernateJpaDialect."
+                    + " Use HibernateJpaVendorAdapter");
+        }
+        return binder;
+    }
+
+    private Object select() {
+        Object preferred = defaultManager();
+        if (preferred != null && isJta(preferred)) {
+            throw refusal("the default transaction manager uses JTA, which cannot adopt an open connection."
+                    + " Make a JdbcTransactionManager or JpaTransactionManager the primary one");
+        }
+        if (preferred != null && managesDataSource(preferred)) {
+            return preferred;
+        }
+        Map<String, PlatformTransactionManager> all =
+                BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, PlatformTransactionManager.class);
+        Map<String, PlatformTransactionManager> matching = new LinkedHashMap<>(all);
+        matching.values().removeIf(manager -> !managesDataSource(target(manager)));
+        if (matching.isEmpty()) {
+            throw refusal("no JdbcTransactionManager or JpaTransactionManager manages fanout's DataSource (transaction"
+                    + " manager beans: " + all.keySet() + "). Define one on that DataSource bean");
+        }
+        if (matching.size() > 1) {
+            throw refusal("several transaction managers manage fanout's DataSource: " + matching.keySet()
+                    + ". Mark one as @Primary");
+        }
+        return target(matching.values().iterator().next());
+    }
+
+    /** Returns the manager that an unqualified {@code @Transactional} uses. */
+    private @Nullable Object defaultManager() {
+        TransactionManagementConfigurer configurer =
+                beans.getBeanProvider(TransactionManagementConfigurer.class).getIfUnique();
+        TransactionManager manager = configurer != null
+                ? configurer.annotationDrivenTransactionManager()
+                : beans.getBeanProvider(PlatformTransactionManager.class).getIfUnique();
+        return manager == null ? null : target(manager);
+    }
+
+    private static Object target(Object bean) {
+        Object target = AopProxyUtils.getSingletonTarget(bean);
+        return target == null ? bean : target(target);
+    }
+
+    /** Compares names because the JTA API may be absent. */
+    private static boolean isJta(Object manager) {
+        for (Class<?> type = manager.getClass(); type != null; type = type.getSuperclass()) {
+            if (type.getName().equals("org.springframework.transaction.jta.JtaTransactionManager")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean managesDataSource(Object manager) {
+        DataSource managed = manager instanceof DataSourceTransactionManager jdbc
+                ? jdbc.getDataSource()
+                : JPA_PRESENT ? Jpa.dataSource(manager) : null;
+        return managed != null && resourceKey(managed).equals(resourceKey(dataSource));
+    }
+
+    private StartRefusedException refusal(String causeAndRemedy) {
+        return new StartRefusedException(subject + " cannot run in a Spring transaction, so effects would not be"
+                + " exactly-once: " + causeAndRemedy + ", or use a projection that is not transactional");
+    }
+
+    /** Loaded only if JPA is on the class path. */
+    private static final class Jpa {
+
+        static @Nullable DataSource dataSource(Object manager) {
+            return manager instanceof JpaTransactionManager jpa ? jpa.getDataSource() : null;
+        }
+
+        static @Nullable ConnectionBinder binder(Object manager) {
+            return isPresent("org.hibernate.SessionFactory")
+                            && manager instanceof JpaTransactionManager jpa
+                            && jpa.getJpaDialect() instanceof HibernateJpaDialect
+                    ? new HibernateBinder(jpa)
+                    : null;
+        }
+    }
+}
