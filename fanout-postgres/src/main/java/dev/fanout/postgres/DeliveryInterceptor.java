@@ -18,7 +18,7 @@ public interface DeliveryInterceptor {
      *
      * <p>The connection is already in a transaction. {@code setAutoCommit(false)} and {@code close()} do nothing. {@code commit()}
      * and {@code rollback()} are refused while the work runs. After the work has returned, {@code commit()} writes the checkpoint
-     * and commits; if the checkpoint is refused, it throws an unchecked exception and nothing is committed.
+     * and commits; if the checkpoint is refused, it throws {@code SQLTransactionRollbackException} and nothing is committed.
      *
      * <p>The store remembers failures of the work and of the commit, so the interceptor may wrap them. Any other exception before
      * the commit counts as a failure of the delivered events. An exception after the commit is only logged.

@@ -6,6 +6,7 @@ import dev.fanout.postgres.DeliveryInterceptor;
 import java.io.Flushable;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -181,9 +182,16 @@ final class InterceptedTransaction {
                 state = State.COMMIT_SENT;
                 connection.commit();
                 state = State.COMMITTED;
-            } catch (SQLException | RuntimeException e) {
+            } catch (SQLException e) {
                 failure = e;
                 throw e;
+            } catch (RuntimeException e) {
+                failure = e;
+                if (state == State.COMMIT_SENT) {
+                    throw e;
+                }
+                // Tells the framework that the outcome is a rollback and not unknown, so it runs its rollback callbacks.
+                throw new SQLTransactionRollbackException("the transaction cannot commit: " + e, "40000", e);
             }
             steps.afterCommit();
         }

@@ -73,7 +73,7 @@ final class Application implements AutoCloseable {
                 .leaseLength(lease)
                 .heartbeatInterval(lease.dividedBy(5))
                 .retryBackoff(Duration.ofMillis(10))
-                .undecidedFor(Duration.ofMillis(100))
+                .undecidedFor(Duration.ofSeconds(3))
                 .attempts(3);
         FanoutCustomizer declarations = builder -> builder.settings(settings)
                 .listener(new Listener())

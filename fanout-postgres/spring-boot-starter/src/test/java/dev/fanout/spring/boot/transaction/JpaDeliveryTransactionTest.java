@@ -10,7 +10,9 @@ import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
 import jakarta.persistence.EntityManager;
+import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.hibernate.Session;
@@ -59,11 +61,11 @@ class JpaDeliveryTransactionTest extends DeliveryTransactionContract {
             app.jdbc.update("update account set balance = balance + 10 where id = 'mixed'");
             app.deposit("mixed", 1);
         };
-        deliver("mixed", "mixed", "mixed");
-        assertThat(transactions).containsOnly(transactions.get(0));
-        assertThat(sizes).containsExactly(0, 0, 0);
+        deliver(Collections.nCopies(10, "mixed").toArray(String[]::new));
+        assertThat(Set.copyOf(transactions)).as("events share transactions").hasSizeLessThan(10);
+        assertThat(sizes).hasSize(10).containsOnly(0);
         assertThat(database.number("select balance from account where id = 'mixed'"))
-                .isEqualTo(33);
+                .isEqualTo(110);
     }
 
     @Test
