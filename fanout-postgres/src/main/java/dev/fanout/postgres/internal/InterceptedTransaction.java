@@ -190,7 +190,8 @@ final class InterceptedTransaction {
                 if (state == State.COMMIT_SENT) {
                     throw e;
                 }
-                // Tells the framework that the outcome is a rollback and not unknown, so it runs its rollback callbacks.
+                // Tells the framework that the outcome is a rollback and not unknown, so it runs its rollback
+                // callbacks.
                 throw new SQLTransactionRollbackException("the transaction cannot commit: " + e, "40000", e);
             }
             steps.afterCommit();
@@ -205,7 +206,8 @@ final class InterceptedTransaction {
             if (!mayHaveCommitted) {
                 state = State.FAILED;
             }
-            // The server rolls back the transaction of a lost connection. An exception here would hide the original one.
+            // The server rolls back the transaction of a lost connection. An exception here would hide the original
+            // one.
             if (mayHaveCommitted || !connection.isClosed()) {
                 connection.rollback();
             }

@@ -21,7 +21,8 @@ public class Account {
         this.balance = balance;
     }
 
-    public void add(int amount) {
+    public int add(int amount) {
         balance += amount;
+        return balance;
     }
 }

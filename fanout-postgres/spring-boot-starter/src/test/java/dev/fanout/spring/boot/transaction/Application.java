@@ -25,9 +25,9 @@ import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -75,9 +75,8 @@ final class Application implements AutoCloseable {
                 .retryBackoff(Duration.ofMillis(10))
                 .undecidedFor(Duration.ofSeconds(3))
                 .attempts(3);
-        FanoutCustomizer declarations = builder -> builder.settings(settings)
-                .listener(new Listener())
-                .stream("orders", stream -> stream.entities("order").partitions(1))
+        FanoutCustomizer declarations = builder -> builder.settings(settings).listener(new Listener()).stream(
+                        "orders", stream -> stream.entities("order").partitions(1))
                 .stream("audit", stream -> stream.entities("audit").partitions(1))
                 .child(CHILD, child -> child.of("orders").transactional(new View()));
         context = new SpringApplicationBuilder(Root.class, Services.class)

@@ -154,8 +154,8 @@ abstract class DeliveryTransactionContract {
         AtomicBoolean first = new AtomicBoolean(true);
         app.handler = event -> {
             app.write("phases", "template");
-            app.context.publishEvent(
-                    new Services.Phases(phase -> seen.add(phase + " " + writers("phases").size())));
+            app.context.publishEvent(new Services.Phases(
+                    phase -> seen.add(phase + " " + writers("phases").size())));
             if (first.getAndSet(false)) {
                 fail();
             }
@@ -296,7 +296,8 @@ abstract class DeliveryTransactionContract {
                 on(BEFORE_COMMIT, () -> {
                     Integer pid = app.jdbc.queryForObject("select pg_backend_pid()", Integer.class);
                     await().atMost(TIMEOUT)
-                            .until(() -> database.number("select count(*) from pg_stat_activity where pid = ?", pid) == 0);
+                            .until(() ->
+                                    database.number("select count(*) from pg_stat_activity where pid = ?", pid) == 0);
                 });
             }
         };

@@ -71,7 +71,8 @@ class JpaDeliveryTransactionTest extends DeliveryTransactionContract {
     @Test
     void nothingStaysBoundToTheThread() throws Exception {
         DataSource dataSource = app.context.getBean(DataSource.class);
-        TransactionManagerSelectionTest.assertUnbinds(new SpringDeliveryInterceptor(app.context, dataSource), dataSource);
+        TransactionManagerSelectionTest.assertUnbinds(
+                new SpringDeliveryInterceptor(app.context, dataSource), dataSource);
     }
 
     @Test

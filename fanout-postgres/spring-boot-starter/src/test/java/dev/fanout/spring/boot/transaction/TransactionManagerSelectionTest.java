@@ -47,10 +47,11 @@ class TransactionManagerSelectionTest {
     }
 
     private void start(boolean transactional) {
-        FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.builder(dataSource)
-                        .deliveryInterceptor(interceptor)
-                        .build())
-                .stream("orders", stream -> stream.entities("order"));
+        FanoutBuilder<Connection> builder =
+                Fanout.builder(PostgresStore.builder(dataSource)
+                                .deliveryInterceptor(interceptor)
+                                .build())
+                        .stream("orders", stream -> stream.entities("order"));
         if (transactional) {
             builder.child("view", child -> child.of("orders").transactional((event, tx) -> Outcome.applied()));
         }
