@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres;
 
-import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
@@ -146,20 +145,20 @@ public final class PostgresStore implements Store<Connection> {
     }
 
     private static HikariDataSource sized(HikariDataSource pool) {
-        HikariConfig config = pool;
-        config.setPoolName("fanout");
-        config.setMaximumPoolSize(4);
-        config.setMinimumIdle(1);
-        config.setConnectionTimeout(LOGIN.toMillis());
+        // Do not widen to HikariConfig: the bytecode verifier would load HikariCP, which may be absent.
+        pool.setPoolName("fanout");
+        pool.setMaximumPoolSize(4);
+        pool.setMinimumIdle(1);
+        pool.setConnectionTimeout(LOGIN.toMillis());
         // The driver silently ignores a property whose value is not a String.
-        config.addDataSourceProperty("connectTimeout", String.valueOf(LOGIN.toSeconds()));
-        config.addDataSourceProperty("loginTimeout", String.valueOf(LOGIN.toSeconds()));
-        config.addDataSourceProperty("socketTimeout", String.valueOf(SOCKET.toSeconds()));
+        pool.addDataSourceProperty("connectTimeout", String.valueOf(LOGIN.toSeconds()));
+        pool.addDataSourceProperty("loginTimeout", String.valueOf(LOGIN.toSeconds()));
+        pool.addDataSourceProperty("socketTimeout", String.valueOf(SOCKET.toSeconds()));
         // the database may be down now: the engine waits for it, not the application's start
-        config.setInitializationFailTimeout(-1);
+        pool.setInitializationFailTimeout(-1);
         // MUST be said: HikariCP asks its first connection, once, and a pool whose question got no answer gives out
         // none ever
-        config.setTransactionIsolation("TRANSACTION_READ_COMMITTED");
+        pool.setTransactionIsolation("TRANSACTION_READ_COMMITTED");
         return pool;
     }
 
