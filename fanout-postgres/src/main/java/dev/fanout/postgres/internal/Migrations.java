@@ -179,7 +179,8 @@ final class Migrations {
             }
             LOG.info("Flyway's PostgreSQL support is not registered; migrating schema {} without Flyway", schema());
         } catch (LinkageError | ServiceConfigurationError e) {
-            LOG.info("Flyway cannot be loaded ({}); migrating schema {} without Flyway", e.toString(), schema());
+            LOG.info("Migrating schema {} without Flyway", schema());
+            LOG.debug("Flyway cannot be loaded: {}", e.toString());
         }
         return false;
     }
