@@ -133,7 +133,8 @@ public interface FanoutListener {
 
     /**
      * How many items wait for an instance of a queue or are in flight, where that has changed. Told by processes that use the queue,
-     * about once a second for the instances that they see.
+     * about once a second for the instances that they see. Changes by other processes take longer: up to 100 non-empty instances are
+     * recounted every 10 seconds.
      *
      * @param queue which queue
      * @param tenant whose instance

@@ -11,10 +11,10 @@ import dev.fanout.internal.step.Worker;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.Claims.Dead;
 import dev.fanout.spi.Claims.Line;
+import dev.fanout.spi.Platform;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Store;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -41,6 +41,9 @@ final class DepthWatch {
 
     private static final int LINES = 100;
     private static final Duration PACE = Duration.ofSeconds(1);
+    private static final Duration RECOUNT = Duration.ofSeconds(10);
+
+    private record Reported(Line line, int depth) {}
 
     private final String queue;
     private final Claims claims;
@@ -49,11 +52,16 @@ final class DepthWatch {
     private final WarningThrottle warnings;
     private final Activity activity;
     private final LinePages pages;
-    private final Map<Long, Integer> told = new HashMap<>();
+    private final Platform platform;
+
+    /** The instances that were last reported as not empty, least recently counted first. */
+    private final Map<Long, Reported> told = new LinkedHashMap<>();
+
     private final Set<Long> mourned = ConcurrentHashMap.newKeySet();
     private final Map<Long, Line> touched = new LinkedHashMap<>();
 
     private boolean idle = true;
+    private long recountedAt;
 
     DepthWatch(String queue, Store<?> store, FanoutListener listener, Outages outages, WarningThrottle warnings) {
         this.warnings = warnings;
@@ -61,6 +69,8 @@ final class DepthWatch {
         this.claims = store.claims();
         this.queues = store.queues();
         this.listener = listener;
+        this.platform = store.platform();
+        this.recountedAt = platform.nanoTime();
         this.pages = new LinePages(queue, claims, LINES);
         this.activity = new Activity(store.platform(), new Counting(), outages);
     }
@@ -117,8 +127,9 @@ final class DepthWatch {
 
         @Override
         public Next step() {
+            scheduleRecount();
             if (fallsIdle()) {
-                return Next.ON_SIGNAL;
+                return told.isEmpty() ? Next.ON_SIGNAL : Next.idleFor(RECOUNT);
             }
             List<Line> lines = next();
             try {
@@ -133,6 +144,18 @@ final class DepthWatch {
         @Override
         public String name() {
             return "depths/" + queue;
+        }
+    }
+
+    /** Another process may drain an instance. Without a recount, the listener would keep the last depth forever. */
+    private synchronized void scheduleRecount() {
+        long now = platform.nanoTime();
+        if (now - recountedAt >= RECOUNT.toNanos()) {
+            recountedAt = now;
+            told.values().stream()
+                    .limit(LINES)
+                    .map(Reported::line)
+                    .forEach(line -> touched.putIfAbsent(line.no(), line));
         }
     }
 
@@ -152,8 +175,11 @@ final class DepthWatch {
         Map<Long, Integer> depths = queues.depths(numbers, FURTHEST);
         for (Line line : lines) {
             int depth = depths.getOrDefault(line.no(), 0);
-            Integer before = depth == 0 ? told.remove(line.no()) : told.put(line.no(), depth);
-            if (depth != (before == null ? 0 : before)) {
+            Reported before = told.remove(line.no());
+            if (depth > 0) {
+                told.put(line.no(), new Reported(line, depth));
+            }
+            if (depth != (before == null ? 0 : before.depth())) {
                 listener.depth(queue, line.tenant(), line.id(), depth);
             }
         }
