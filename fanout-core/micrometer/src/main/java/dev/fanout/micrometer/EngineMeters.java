@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.micrometer;
+
+import dev.fanout.Status;
+import io.micrometer.core.instrument.Counter;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The meters of one engine in one registry. Adds and removes the meters of lanes and children to match the status. */
+final class EngineMeters {
+
+    /** The values of the {@code change} tag. */
+    enum LeaseChange {
+        TAKEN,
+        RELEASED,
+        LOST,
+        FENCED
+    }
+
+    private final StatusPoller poller;
+    private final MeterGroup group;
+    private final Map<LeaseChange, Counter> leaseChanges;
+    private final Map<Integer, LaneMeters> lanes = new ConcurrentHashMap<>();
+    private final Map<String, ChildMeters> children = new ConcurrentHashMap<>();
+
+    /** Children that the listener added after the last status. The next status may have been read before they were attached. */
+    private final Set<String> newChildren = new HashSet<>();
+
+    private boolean closed;
+    private volatile boolean listenDown;
+
+    EngineMeters(StatusPoller poller, MeterGroup group) {
+        this.poller = poller;
+        this.group = group;
+        leaseChanges =
+                group.counters("fanout.lease.changes", "Lease changes in this process", "change", LeaseChange.class);
+        group.gauge(
+                "fanout.status.up",
+                "1 if the gauges reflect a recent read of the database",
+                () -> poller.isFresh() ? 1 : 0);
+        group.gauge(
+                "fanout.listen.down",
+                "1 if this process has lost its LISTEN connection and polls instead",
+                this::listenDown);
+    }
+
+    void start() {
+        poller.start(this::update);
+    }
+
+    void close() {
+        poller.stop();
+        synchronized (this) {
+            closed = true;
+            lanes.values().forEach(LaneMeters::remove);
+            children.values().forEach(ChildMeters::remove);
+            group.remove();
+        }
+    }
+
+    void count(LeaseChange change) {
+        Objects.requireNonNull(leaseChanges.get(change)).increment();
+    }
+
+    /** Returns a lane's meters, or null if they are new and this object is closed. */
+    @Nullable
+    LaneMeters lane(int number) {
+        LaneMeters known = lanes.get(number);
+        return known != null ? known : addLane(number);
+    }
+
+    /** Returns a child's meters, or null if they are new and this object is closed. */
+    @Nullable
+    ChildMeters child(String name) {
+        ChildMeters known = children.get(name);
+        return known != null ? known : addChild(name);
+    }
+
+    private synchronized @Nullable LaneMeters addLane(int number) {
+        return closed ? null : lanes.computeIfAbsent(number, this::registerLane);
+    }
+
+    private synchronized @Nullable ChildMeters addChild(String name) {
+        if (closed) {
+            return null;
+        }
+        newChildren.add(name);
+        poller.refreshSoon();
+        return children.computeIfAbsent(name, this::registerChild);
+    }
+
+    private synchronized void update(Status status) {
+        if (!closed) {
+            listenDown = status.deaf();
+            updateLanes(status.lanes());
+            updateChildren(status.allChildren().stream().collect(Collectors.groupingBy(Status.Child::child)));
+        }
+    }
+
+    private void updateLanes(List<Status.Lane> current) {
+        current.forEach(
+                lane -> lanes.computeIfAbsent(lane.lane(), this::registerLane).update(lane));
+        Set<Integer> gone = new HashSet<>(lanes.keySet());
+        current.forEach(lane -> gone.remove(lane.lane()));
+        gone.forEach(number -> Objects.requireNonNull(lanes.remove(number)).remove());
+    }
+
+    private void updateChildren(Map<String, List<Status.Child>> current) {
+        current.forEach((name, partitions) ->
+                children.computeIfAbsent(name, this::registerChild).update(partitions));
+        Set<String> gone = new HashSet<>(children.keySet());
+        gone.removeAll(current.keySet());
+        gone.removeAll(newChildren);
+        gone.forEach(name -> Objects.requireNonNull(children.remove(name)).remove());
+        newChildren.clear();
+    }
+
+    private LaneMeters registerLane(int number) {
+        return new LaneMeters(group.with("lane", number), poller::isFresh);
+    }
+
+    private ChildMeters registerChild(String name) {
+        return new ChildMeters(group.with("child", name), poller::isFresh);
+    }
+
+    private double listenDown() {
+        if (!poller.isFresh()) {
+            return Double.NaN;
+        }
+        return listenDown ? 1 : 0;
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.micrometer;
+
+import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
+import dev.fanout.FanoutListener;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tag;
+import io.micrometer.core.instrument.Tags;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes one engine's metrics to a Micrometer registry. Pass {@link #listener()} to {@link FanoutBuilder#addListener}, then call
+ * {@link #bind} before {@link Fanout#start()}.
+ *
+ * <p>Counters and timers come from the listener and cover this process. Gauges come from {@link Fanout#status()}, which a background
+ * thread reads once per refresh interval, so a scrape never waits for the database. They report {@code NaN} if the last read failed or is
+ * overdue. No meter is tagged with an entity, a tenant or a queue instance.
+ *
+ * <p>This class is thread-safe.
+ */
+public final class FanoutMetrics implements AutoCloseable {
+
+    private static final Duration DEFAULT_REFRESH_INTERVAL = Duration.ofSeconds(5);
+
+    private final Duration refreshInterval;
+    private final Tags tags;
+    private final MetricsListener listener = new MetricsListener();
+
+    private @Nullable EngineMeters meters;
+
+    /** Creates metrics with a refresh interval of 5 seconds and no extra tags. */
+    public FanoutMetrics() {
+        this(DEFAULT_REFRESH_INTERVAL, Tags.empty());
+    }
+
+    /**
+     * Creates metrics.
+     *
+     * @param refreshInterval the pause between two reads of the status, from 1 ms to 1 day
+     * @param tags added to every meter; engines that share a registry need the same keys with different values
+     * @throws IllegalArgumentException if the interval is out of range
+     */
+    public FanoutMetrics(Duration refreshInterval, Iterable<Tag> tags) {
+        Objects.requireNonNull(refreshInterval, "refreshInterval");
+        if (refreshInterval.compareTo(Duration.ofMillis(1)) < 0 || refreshInterval.compareTo(Duration.ofDays(1)) > 0) {
+            throw new IllegalArgumentException(
+                    "the refresh interval must be from 1 ms to 1 day, but is " + refreshInterval);
+        }
+        this.refreshInterval = refreshInterval;
+        this.tags = Tags.of(Objects.requireNonNull(tags, "tags"));
+    }
+
+    /**
+     * Returns the listener that feeds the counters and timers. It records nothing while the metrics are not bound.
+     *
+     * @return the same instance on every call
+     */
+    public FanoutListener listener() {
+        return listener;
+    }
+
+    /**
+     * Registers the meters and starts the refresh thread. Waits up to 2 seconds for the first status, and succeeds even if the database
+     * is down.
+     *
+     * @param fanout the engine, started or not
+     * @param registry the registry
+     * @throws IllegalStateException if these metrics are already bound
+     */
+    public synchronized void bind(Fanout<?> fanout, MeterRegistry registry) {
+        Objects.requireNonNull(fanout, "fanout");
+        Objects.requireNonNull(registry, "registry");
+        if (meters != null) {
+            throw new IllegalStateException("these metrics are already bound: use one FanoutMetrics per engine,"
+                    + " and a CompositeMeterRegistry for several registries");
+        }
+        meters = new EngineMeters(new StatusPoller(fanout::status, refreshInterval), new MeterGroup(registry, tags));
+        listener.recordTo(meters);
+        meters.start();
+    }
+
+    /** Stops the refresh thread and removes the meters. The metrics can be bound again afterwards. */
+    @Override
+    public synchronized void close() {
+        listener.recordTo(null);
+        if (meters != null) {
+            meters.close();
+            meters = null;
+        }
+    }
+}
