@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.monitoring;
+
+import dev.fanout.Fanout;
+import dev.fanout.Status;
+import org.springframework.boot.actuate.health.AbstractHealthIndicator;
+import org.springframework.boot.actuate.health.Health;
+
+/** The health indicator for the API of Spring Boot 3. */
+public final class Boot3HealthIndicator extends AbstractHealthIndicator {
+
+    private final Fanout<?> fanout;
+    private final boolean strict;
+
+    /**
+     * Creates the indicator.
+     *
+     * @param fanout the engine
+     * @param strict whether an unhealthy status is DOWN
+     */
+    public Boot3HealthIndicator(Fanout<?> fanout, boolean strict) {
+        super("fanout health check failed");
+        this.fanout = fanout;
+        this.strict = strict;
+    }
+
+    @Override
+    protected void doHealthCheck(Health.Builder health) {
+        Status status = fanout.status();
+        (strict && !status.isHealthy() ? health.down() : health.up()).withDetails(new StatusReport(status).summary());
+    }
+}

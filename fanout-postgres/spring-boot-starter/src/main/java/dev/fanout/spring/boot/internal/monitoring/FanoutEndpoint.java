@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.monitoring;
+
+import dev.fanout.Fanout;
+import java.util.Map;
+import org.springframework.boot.actuate.endpoint.OperationResponseBody;
+import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
+import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
+
+/** The read-only {@code fanout} endpoint of Actuator. */
+@Endpoint(id = "fanout")
+public final class FanoutEndpoint {
+
+    private final Fanout<?> fanout;
+
+    /**
+     * Creates the endpoint.
+     *
+     * @param fanout the engine
+     */
+    public FanoutEndpoint(Fanout<?> fanout) {
+        this.fanout = fanout;
+    }
+
+    /**
+     * Reads the status.
+     *
+     * @return each lane, and each partition of each attached child
+     */
+    @ReadOperation
+    public Map<String, Object> status() {
+        return OperationResponseBody.of(new StatusReport(fanout.status()).full());
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.monitoring;
+
+import dev.fanout.Status;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Renders a status as maps, strings and numbers, which JMX and both Jackson versions present alike. */
+final class StatusReport {
+
+    private final Status status;
+
+    StatusReport(Status status) {
+        this.status = status;
+    }
+
+    /** Returns one entry for the outbox and one per child. */
+    Map<String, Object> summary() {
+        Map<String, Object> report = new LinkedHashMap<>();
+        report.put("healthy", status.isHealthy());
+        report.put("listenDown", status.deaf());
+        report.put("outbox", lag(status.lanes().stream().map(Status.Lane::lag).toList()));
+        Map<String, Object> children = new LinkedHashMap<>();
+        partitionsByChild().forEach((name, partitions) -> children.put(name, child(partitions)));
+        report.put("children", children);
+        return report;
+    }
+
+    /** Returns the summary with each lane and each partition. */
+    Map<String, Object> full() {
+        Set<String> declared =
+                status.children().stream().map(Status.Child::child).collect(Collectors.toSet());
+        Map<String, Object> children = new LinkedHashMap<>();
+        partitionsByChild().forEach((name, partitions) -> {
+            Map<String, Object> child = child(partitions);
+            child.put("declaredHere", declared.contains(name));
+            child.put(
+                    "partitions",
+                    partitions.stream().map(StatusReport::partition).toList());
+            children.put(name, child);
+        });
+        Map<String, Object> report = summary();
+        report.put("children", children);
+        report.put("lanes", status.lanes().stream().map(StatusReport::lane).toList());
+        return report;
+    }
+
+    private Map<String, List<Status.Child>> partitionsByChild() {
+        return status.allChildren().stream()
+                .sorted(Comparator.comparingInt(Status.Child::partition))
+                .collect(Collectors.groupingBy(Status.Child::child, TreeMap::new, Collectors.toList()));
+    }
+
+    private static Map<String, Object> lane(Status.Lane lane) {
+        Map<String, Object> report = new LinkedHashMap<>();
+        report.put("lane", lane.lane());
+        report.putAll(lag(List.of(lane.lag())));
+        return report;
+    }
+
+    private static Map<String, Object> child(List<Status.Child> partitions) {
+        Map<String, Object> report =
+                lag(partitions.stream().map(Status.Child::lag).toList());
+        report.put("parked", partitions.stream().mapToLong(Status.Child::parked).sum());
+        report.put("lost", partitions.stream().mapToLong(Status.Child::lost).sum());
+        report.put("needsRebuild", partitions.stream().anyMatch(Status.Child::needsRebuild));
+        partitions.stream()
+                .flatMap(partition -> partition.failure().stream())
+                .max(Comparator.comparing(Status.Failure::at))
+                .ifPresent(failure -> report.put("lastFailure", failure(failure)));
+        return report;
+    }
+
+    private static Map<String, Object> partition(Status.Child partition) {
+        Map<String, Object> report = new LinkedHashMap<>();
+        report.put("partition", partition.partition());
+        report.put("head", partition.head());
+        report.put("position", partition.position());
+        report.put("applied", partition.applied());
+        report.put("gated", partition.gated());
+        report.put("skipped", partition.skipped());
+        report.put("filtered", partition.filtered());
+        report.put("discarded", partition.discarded());
+        report.putAll(child(List.of(partition)));
+        return report;
+    }
+
+    /** Combines lags into the worst state, the total number of events and the greatest age. */
+    private static Map<String, Object> lag(List<Status.Lag> lags) {
+        Map<String, Object> report = new LinkedHashMap<>();
+        report.put(
+                "state",
+                lags.stream()
+                        .map(Status.Lag::state)
+                        .max(Comparator.naturalOrder())
+                        .orElse(Status.State.OK)
+                        .name());
+        report.put("lag", lags.stream().mapToLong(Status.Lag::events).sum());
+        report.put(
+                "lagSeconds",
+                lags.stream().mapToLong(lag -> lag.age().toMillis()).max().orElse(0) / 1000.0);
+        return report;
+    }
+
+    /** Keeps the first line only. PostgreSQL quotes the failing row, and so payload values, in the following lines. */
+    private static Map<String, Object> failure(Status.Failure failure) {
+        Map<String, Object> report = new LinkedHashMap<>();
+        report.put("at", failure.at().toString());
+        report.put("cause", failure.cause().lines().findFirst().orElse(""));
+        return report;
+    }
+}
