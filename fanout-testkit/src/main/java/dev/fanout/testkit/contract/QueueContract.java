@@ -290,10 +290,11 @@ abstract class QueueContract<T> extends Scene<T> {
     /** A node may still have in memory what the log no longer holds. */
     @Test
     void pruning_forgets_nothing_that_a_queue_which_begins_anew_has_yet_to_pass() {
-        Enqueued all = deliveredAndAttachedAnew(0, 1, 2, 3);
+        // Without the last record: its entry outlives the pruning, and would keep out all earlier versions.
+        Enqueued all = deliveredAndAttachedAnew(0, 1, 2);
         removeAllButTheLast();
         store.cursors().advance(step(4, all));
-        assertThat(queues.depths(List.of(stored("a").no()), 10).values()).containsExactly(4);
+        assertThat(queues.depths(List.of(stored("a").no()), 10).values()).containsExactly(3);
     }
 
     /** What is parked outlives its record, and comes when it is requeued. */

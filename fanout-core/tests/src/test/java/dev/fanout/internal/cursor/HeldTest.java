@@ -31,6 +31,16 @@ class HeldTest {
         assertThat(record.get()).isNull();
     }
 
+    /** An overdue entity may lie beyond the slab. Waking up for it at once would be a busy loop. */
+    @Test
+    void the_next_wake_up_ignores_entities_whose_backoff_has_already_ended() {
+        long now = Duration.ofSeconds(10).toNanos();
+        held.failed(record(9, 7, 1), Outcome.failed(new IOException("down")), 0);
+        held.failed(record(0, 8, 1), Outcome.failed(new IOException("down")), now);
+
+        assertThat(held.next(now).orElseThrow()).isPositive();
+    }
+
     private WeakReference<LogRecord> failed(LogRecord record) {
         held.failed(record, Outcome.failed(new IOException("down")), 0);
         return new WeakReference<>(record);
