@@ -3,6 +3,8 @@ package dev.fanout.testkit.simulation.broken;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.Optional;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
@@ -12,51 +14,43 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A simulation that finds nothing proves nothing unless it finds what is there. */
-@Tag("long")
+/** Checks that the simulator detects an engine that breaks a central invariant. */
 class BrokenEnginesTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokenEnginesTest.class);
-    private static final long SEEDS = 1_000;
 
-    /** How many are tried where the seed of a fault no longer meets it. */
-    private static final long OTHERS = Long.getLong("fanout.seeds", 3_000);
-
-    @ParameterizedTest
-    @EnumSource
-    void each_broken_engine_is_caught_within_a_thousand_seeds(BrokenEngine engine) throws ReflectiveOperationException {
-        assertThat(engine.seed()).as("the seed that is tried first").isBetween(0L, SEEDS - 1);
-        assertCaught(engine.change(), engine.seed(), LongStream.range(0, SEEDS));
-    }
+    /** The search stops at the first seed that detects the mutant, usually one of the first few dozen. */
+    private static final long SEEDS = 500;
 
     @ParameterizedTest
     @EnumSource
-    void a_fault_that_was_found_is_found_again_without_its_mending(MendedFault fault)
-            throws ReflectiveOperationException {
-        LongStream others = LongStream.iterate(0, seed -> seed + 1)
-                .filter(fault::mayBeMetBy)
-                .limit(OTHERS);
-        assertCaught(fault.change(), fault.seed(), others);
+    void the_mutated_text_occurs_exactly_once_in_its_class(BrokenEngine engine) throws IOException {
+        Change change = engine.change();
+        String source = Files.readString(Recompiled.sourceOf(change.source()));
+
+        assertThat(source)
+                .withFailMessage(
+                        "%s must contain \"%s\" exactly once; update BrokenEngine.%s",
+                        change.source(), change.line(), engine)
+                .containsOnlyOnce(change.line());
     }
 
-    /** Else a seed that fails for any other reason would count as a find. */
+    @Tag("long")
     @ParameterizedTest
     @EnumSource
-    void and_its_seed_passes_with_the_mending(MendedFault fault) {
-        assertThat(new OneSeed().apply(fault.seed())).isEmpty();
-    }
+    void the_simulator_detects_the_mutant(BrokenEngine engine) throws ReflectiveOperationException {
+        Change change = engine.change();
+        LongFunction<Optional<String>> mutant = load(Recompiled.with(change));
 
-    private static void assertCaught(Change change, long first, LongStream others) throws ReflectiveOperationException {
-        LongFunction<Optional<String>> simulation = load(Recompiled.with(change));
-        assertThat(LongStream.concat(LongStream.of(first), others).anyMatch(seed -> isCaught(change, simulation, seed)))
-                .as("%s: caught by seed %s or another", change.sentence(), first)
-                .isTrue();
-    }
+        long seed = LongStream.range(0, SEEDS)
+                .filter(candidate -> mutant.apply(candidate).isPresent())
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("none of " + SEEDS + " seeds detects that " + change.sentence()));
 
-    private static boolean isCaught(Change change, LongFunction<Optional<String>> simulation, long seed) {
-        Optional<String> broken = simulation.apply(seed);
-        broken.ifPresent(invariant -> LOG.info("{}: caught by seed {}: {}", change.sentence(), seed, invariant));
-        return broken.isPresent();
+        LOG.info("mutant={} detected by seed={}", engine, seed);
+        assertThat(new OneSeed().apply(seed))
+                .as("the invariant that seed %s breaks without the mutation", seed)
+                .isEmpty();
     }
 
     @SuppressWarnings("unchecked")

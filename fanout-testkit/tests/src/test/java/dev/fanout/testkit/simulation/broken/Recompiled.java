@@ -44,7 +44,7 @@ final class Recompiled extends ClassLoader {
         }
     }
 
-    private static Path sourceOf(String name) {
+    static Path sourceOf(String name) {
         String file = name.replace('.', '/') + ".java";
         Path here = Path.of("").toAbsolutePath();
         return Stream.iterate(here, Path::getParent)
