@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal;
 
 import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.sql.SQLException;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 record PoolCredentials(@Nullable String user, @Nullable String password) {
 
     /** Asks the credentials provider, else an overridden {@code getCredentials()}, else the two getters. */
-    static PoolCredentials of(HikariConfig pool) throws SQLException {
+    /** A {@code HikariConfig} parameter would make the verifier load HikariCP for the caller, even where it is absent. */
+    static PoolCredentials of(HikariDataSource pool) throws SQLException {
         try {
             Method getProvider = find(HikariConfig.class, "getCredentialsProvider");
             Object provider = getProvider == null ? null : getProvider.invoke(pool);
