@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.autoconfigure;
 
-import dev.fanout.spring.boot.PostgresStoreCustomizer;
-import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
+import dev.fanout.spring.boot.internal.transaction.DeliveryTransactionCustomizer;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -24,7 +23,7 @@ public final class FanoutTransactionAutoConfiguration {
     @Bean
     @Order(0)
     @ConditionalOnMissingBean(name = "fanoutTransactionCustomizer")
-    PostgresStoreCustomizer fanoutTransactionCustomizer(ListableBeanFactory beans, DataSource dataSource) {
-        return store -> store.deliveryInterceptor(new SpringDeliveryInterceptor(beans, dataSource));
+    DeliveryTransactionCustomizer fanoutTransactionCustomizer(ListableBeanFactory beans, DataSource dataSource) {
+        return new DeliveryTransactionCustomizer(beans, dataSource);
     }
 }

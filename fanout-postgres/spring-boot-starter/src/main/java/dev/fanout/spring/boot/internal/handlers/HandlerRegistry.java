@@ -10,6 +10,7 @@ import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.OnReset;
+import dev.fanout.spring.boot.internal.transaction.DeliveryTransactionCustomizer;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import javax.sql.DataSource;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.PropertyResolver;
@@ -104,6 +106,9 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
     public void afterSingletonsInstantiated() {
         HandlerBean.all(factory, properties).forEach(HandlerRegistry::checkNoStrayHandler);
         projections.forEach(projection -> requireDeclared(projection.bean()));
+        projections.stream()
+                .filter(projection -> projection.child().kind() == ChildSpec.Kind.TRANSACTIONAL)
+                .forEach(projection -> requireSpringTransactions(projection.bean()));
         consumers.stream()
                 .filter(consumer -> consumer.queue().stream() != null)
                 .forEach(consumer -> requireDeclared(consumer.bean()));
@@ -115,7 +120,22 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
         if (!declared) {
             throw bean.refused(
                     "the application's own Fanout bean does not declare it; in the method that builds that bean,"
-                            + " apply every FanoutCustomizer bean to the builder");
+                            + " apply every FanoutCustomizer bean to its builder, and every PostgresStoreCustomizer bean to the store's");
+        }
+    }
+
+    /** Without the customizer, a JdbcTemplate in the projection would commit on its own and repeat after a failure. */
+    private void requireSpringTransactions(HandlerBean bean) {
+        String problem = "its effects would not join the delivery's transaction; ";
+        if (factory.getBeanProvider(DataSource.class).getIfUnique() == null) {
+            throw bean.refused(problem + "mark the DataSource that fanout uses as @Primary");
+        }
+        DeliveryTransactionCustomizer customizer =
+                factory.getBeanProvider(DeliveryTransactionCustomizer.class).getIfAvailable();
+        if (customizer != null && !customizer.isApplied()) {
+            throw bean.refused(
+                    problem
+                            + "in the method that builds the application's own Fanout bean, apply every PostgresStoreCustomizer bean to the store's builder");
         }
     }
 

@@ -26,6 +26,7 @@ import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.OnReset;
+import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
@@ -41,6 +42,8 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,10 +51,12 @@ import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.annotation.ReflectiveRuntimeHintsRegistrar;
 import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -241,6 +246,35 @@ class AnnotatedProjectionTest {
             assertThat(database.column("select sku from line")).containsExactly("a");
             assertThatThrownBy(() -> rebuild(context, "routes")).hasMessageContaining("is not rebuilt");
         });
+    }
+
+    @FanoutProjection(name = "view", stream = "orders", transactional = true)
+    static class JdbcView {
+        private final AtomicInteger attempts = new AtomicInteger();
+        private final JdbcTemplate jdbc;
+
+        JdbcView(DataSource dataSource) {
+            this.jdbc = new JdbcTemplate(dataSource);
+        }
+
+        @OnEvent("*")
+        void insert(Line line) {
+            jdbc.update("insert into line_view values (?)", line.sku());
+            if (attempts.incrementAndGet() <= 2) {
+                throw new IllegalStateException("attempt " + attempts);
+            }
+        }
+    }
+
+    @Test
+    void aJdbcTemplateInATransactionalHandlerWritesOnceAfterTwoFailures() {
+        database.execute("create table line_view (sku text)");
+        runner(database.dataSource(), JdbcView.class, Transactions.class)
+                .withConfiguration(AutoConfigurations.of(FanoutTransactionAutoConfiguration.class))
+                .run(context -> {
+                    deliver(context, "anything", new Line("a"));
+                    assertThat(database.column("select sku from line_view")).containsExactly("a");
+                });
     }
 
     /** Records whether a transaction was active, which shows that the call went through the proxy. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Queue;
@@ -18,18 +19,22 @@ import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.OnReset;
+import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.NestedExceptionUtils;
@@ -136,6 +141,24 @@ class HandlerMistakesTest {
                                 () -> Fanout.builder(PostgresStore.of(database.dataSource()))
                                         .build()),
                 "apply every FanoutCustomizer");
+    }
+
+    @Test
+    void anApplicationsOwnEngineMustJoinSpringsTransactions() {
+        assertRefused(
+                runner(database.dataSource(), AnnotatedProjectionTest.Table.class, OwnEngine.class)
+                        .withConfiguration(AutoConfigurations.of(FanoutTransactionAutoConfiguration.class)),
+                "apply every PostgresStoreCustomizer");
+    }
+
+    static class OwnEngine {
+        @Bean
+        Fanout<Connection> ownFanout(DataSource dataSource, ObjectProvider<FanoutCustomizer> customizers) {
+            FanoutBuilder<Connection> builder =
+                    Fanout.builder(PostgresStore.of(dataSource)).stream("orders", stream -> stream.entities("order"));
+            customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
+            return builder.build();
+        }
     }
 
     private static void assertRefused(ApplicationContextRunner runner, String... parts) {
