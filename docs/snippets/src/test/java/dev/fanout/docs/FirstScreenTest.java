@@ -10,7 +10,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import org.junit.jupiter.api.Test;
 
-/** Runs the README's program. */
+/** Runs the plain-Java program of getting-started.md. */
 @FanoutTest
 class FirstScreenTest {
 

@@ -37,8 +37,13 @@ class ReadmeCommandsTest {
         Matcher version = Pattern.compile("<artifactId>fanout-parent</artifactId>\\s*(<version>.*</version>)")
                 .matcher(Files.readString(ROOT.resolve("pom.xml")));
         assertThat(version.find()).isTrue();
-        assertThat(Files.readString(ROOT.resolve("README.md")))
-                .containsPattern("<artifactId>fanout-postgres</artifactId>\\s*" + Pattern.quote(version.group(1)));
+        String starter = "<artifactId>fanout-spring-boot-starter</artifactId>\\s*" + Pattern.quote(version.group(1));
+        String number = version.group(1).replaceAll("</?version>", "");
+        assertThat(Files.readString(ROOT.resolve("README.md"))).containsPattern(starter);
+        assertThat(Files.readString(ROOT.resolve("docs/getting-started.md")))
+                .containsPattern(starter)
+                .containsPattern("<artifactId>fanout-postgres</artifactId>\\s*" + Pattern.quote(version.group(1)))
+                .contains("dev.fanout:fanout-spring-boot-starter:" + number, "dev.fanout:fanout-postgres:" + number);
     }
 
     private static List<String> firstBlockUnder(String heading) throws IOException {
