@@ -11,18 +11,23 @@ open module dev.fanout.core {
     requires static org.jspecify;
 
     exports dev.fanout;
-    exports dev.fanout.internal;
+    exports dev.fanout.internal.admin;
     exports dev.fanout.internal.append;
     exports dev.fanout.internal.await;
+    exports dev.fanout.internal.cluster;
     exports dev.fanout.internal.consumer;
     exports dev.fanout.internal.cursor;
+    exports dev.fanout.internal.delivery;
+    exports dev.fanout.internal.engine;
     exports dev.fanout.internal.json;
     exports dev.fanout.internal.lag;
-    exports dev.fanout.internal.node;
+    exports dev.fanout.internal.log;
+    exports dev.fanout.internal.lookahead;
     exports dev.fanout.internal.queue;
     exports dev.fanout.internal.rebuild;
     exports dev.fanout.internal.relay;
     exports dev.fanout.internal.retention;
-    exports dev.fanout.internal.step;
+    exports dev.fanout.internal.runtime;
+    exports dev.fanout.internal.topology;
     exports dev.fanout.spi;
 }

@@ -17,7 +17,16 @@ open module dev.fanout.postgres {
     requires static spring.tx;
 
     exports dev.fanout.postgres;
-    exports dev.fanout.postgres.internal;
+    exports dev.fanout.postgres.internal.append;
+    exports dev.fanout.postgres.internal.cluster;
+    exports dev.fanout.postgres.internal.cursor;
+    exports dev.fanout.postgres.internal.jdbc;
+    exports dev.fanout.postgres.internal.log;
+    exports dev.fanout.postgres.internal.notify;
+    exports dev.fanout.postgres.internal.queue;
+    exports dev.fanout.postgres.internal.rebuild;
+    exports dev.fanout.postgres.internal.schema;
+    exports dev.fanout.postgres.internal.topology;
     exports dev.fanout.postgres.rollup;
     exports dev.fanout.spring;
 }

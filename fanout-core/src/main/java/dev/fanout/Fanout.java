@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.internal.Engine;
-import dev.fanout.internal.Given;
-import dev.fanout.internal.Interceptors;
-import dev.fanout.internal.StoredChildren;
-import dev.fanout.internal.StoredQueue;
-import dev.fanout.internal.StoredRebuilds;
-import dev.fanout.internal.StreamDeletion;
-import dev.fanout.internal.TenantEvents;
+import dev.fanout.internal.admin.AppliedAwaiter;
+import dev.fanout.internal.admin.DefaultChildren;
+import dev.fanout.internal.admin.DefaultQueue;
+import dev.fanout.internal.admin.DefaultRebuilds;
+import dev.fanout.internal.admin.StreamDeletion;
+import dev.fanout.internal.admin.TenantReader;
 import dev.fanout.internal.append.AppendPlan;
+import dev.fanout.internal.append.Interceptors;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.runtime.Arguments;
 import dev.fanout.spi.Appends.Work;
 import dev.fanout.spi.Store;
 import java.time.Duration;
@@ -120,8 +121,8 @@ public final class Fanout<T> implements AutoCloseable {
      * @throws AppendRefusedException if it can't be appended as asked, or there is no live transaction that can write
      */
     public List<Appended> append(T tx, List<Append> batch) {
-        List<Append> appends = Given.complete("batch", batch);
-        Interceptors interceptors = engine.parts().interceptors();
+        List<Append> appends = Arguments.complete("batch", batch);
+        Interceptors interceptors = engine.engineConfig().interceptors();
         return interceptors.isEmpty()
                 ? write(tx, plan(tx, appends))
                 : interceptors.append(appends, extended -> plan(tx, extended), plan -> write(tx, plan));
@@ -131,8 +132,8 @@ public final class Fanout<T> implements AutoCloseable {
         return AppendPlan.of(
                 batch,
                 engine.routes(tx, batch),
-                engine.parts().codec(),
-                engine.parts().settings(),
+                engine.engineConfig().codec(),
+                engine.engineConfig().settings(),
                 engine.store().platform());
     }
 
@@ -202,7 +203,7 @@ public final class Fanout<T> implements AutoCloseable {
      * @throws ClosedException if the engine is closed
      */
     public Applied awaitApplied(String child, Appended appended, Duration timeout) {
-        return engine.awaiting()
+        return new AppliedAwaiter<>(engine)
                 .applied(
                         Objects.requireNonNull(child, "child"),
                         Objects.requireNonNull(appended, "appended"),
@@ -210,7 +211,7 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     void requireDeclared(String child) {
-        engine.awaiting().declared(child);
+        new AppliedAwaiter<>(engine).declared(child);
     }
 
     /**
@@ -222,7 +223,7 @@ public final class Fanout<T> implements AutoCloseable {
      * @throws ClosedException if the engine is closed
      */
     public Map<String, Applied> awaitApplied(Appended appended, Duration timeout) {
-        return engine.awaiting()
+        return new AppliedAwaiter<>(engine)
                 .applied(Objects.requireNonNull(appended, "appended"), Objects.requireNonNull(timeout, "timeout"));
     }
 
@@ -243,7 +244,7 @@ public final class Fanout<T> implements AutoCloseable {
      * @throws StoreUnavailableException if the database can't be reached
      */
     public List<Event> readTenant(String stream, String tenant, long after) {
-        return new TenantEvents(engine)
+        return new TenantReader(engine)
                 .read(Objects.requireNonNull(stream, "stream"), EntityRef.checkTenant(tenant), after);
     }
 
@@ -263,7 +264,7 @@ public final class Fanout<T> implements AutoCloseable {
      * @return the children
      */
     public Children<T> children() {
-        return new StoredChildren<>(engine);
+        return new DefaultChildren<>(engine);
     }
 
     /**
@@ -274,7 +275,7 @@ public final class Fanout<T> implements AutoCloseable {
      * @throws IllegalArgumentException if the name is invalid
      */
     public Queue queue(String name) {
-        return new StoredQueue(Names.check("child", name), engine);
+        return new DefaultQueue(Names.check("child", name), engine);
     }
 
     /**
@@ -283,7 +284,7 @@ public final class Fanout<T> implements AutoCloseable {
      * @return the rebuilds
      */
     public Rebuilds<T> rebuilds() {
-        return new StoredRebuilds<>(engine, this::append);
+        return new DefaultRebuilds<>(engine, this::append);
     }
 
     /**

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.internal.EngineBuilder;
+import dev.fanout.internal.engine.EngineBuilder;
 import dev.fanout.spi.Store;
 import java.util.Objects;
 import java.util.function.Function;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.internal.MdcInterceptor;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -4,26 +4,26 @@ package dev.fanout.postgres;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
-import dev.fanout.postgres.internal.Database;
-import dev.fanout.postgres.internal.DirectConnections;
-import dev.fanout.postgres.internal.Opening;
-import dev.fanout.postgres.internal.PostgresAppends;
-import dev.fanout.postgres.internal.PostgresAttachments;
-import dev.fanout.postgres.internal.PostgresClaims;
-import dev.fanout.postgres.internal.PostgresCursors;
-import dev.fanout.postgres.internal.PostgresDistances;
-import dev.fanout.postgres.internal.PostgresHistory;
-import dev.fanout.postgres.internal.PostgresLeases;
-import dev.fanout.postgres.internal.PostgresLog;
-import dev.fanout.postgres.internal.PostgresOutbox;
-import dev.fanout.postgres.internal.PostgresParked;
-import dev.fanout.postgres.internal.PostgresQueues;
-import dev.fanout.postgres.internal.PostgresRetention;
-import dev.fanout.postgres.internal.PostgresTenants;
-import dev.fanout.postgres.internal.PostgresWakes;
-import dev.fanout.postgres.internal.SchemaName;
-import dev.fanout.postgres.internal.Script;
-import dev.fanout.postgres.internal.UntoldTenants;
+import dev.fanout.postgres.internal.append.PostgresAppends;
+import dev.fanout.postgres.internal.cluster.PostgresDistances;
+import dev.fanout.postgres.internal.cluster.PostgresLeases;
+import dev.fanout.postgres.internal.cursor.PostgresCursors;
+import dev.fanout.postgres.internal.cursor.PostgresParked;
+import dev.fanout.postgres.internal.jdbc.DirectConnections;
+import dev.fanout.postgres.internal.jdbc.SchemaName;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.log.PostgresLog;
+import dev.fanout.postgres.internal.log.PostgresOutbox;
+import dev.fanout.postgres.internal.log.PostgresRetention;
+import dev.fanout.postgres.internal.log.PostgresTenants;
+import dev.fanout.postgres.internal.log.TenantNotifyDebouncer;
+import dev.fanout.postgres.internal.notify.PostgresWakes;
+import dev.fanout.postgres.internal.queue.PostgresClaims;
+import dev.fanout.postgres.internal.queue.PostgresQueues;
+import dev.fanout.postgres.internal.rebuild.PostgresHistory;
+import dev.fanout.postgres.internal.schema.DdlScript;
+import dev.fanout.postgres.internal.schema.StoreOpener;
+import dev.fanout.postgres.internal.topology.PostgresAttachments;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Claims;
@@ -74,9 +74,9 @@ public final class PostgresStore implements Store<Connection> {
 
     private final SystemPlatform platform = SystemPlatform.create("worker");
     private final @Nullable HikariDataSource ownPool;
-    private final Opening opening;
+    private final StoreOpener storeOpener;
     private final PostgresAppends appends;
-    private final UntoldTenants untold;
+    private final TenantNotifyDebouncer untold;
     private final PostgresOutbox outbox;
     private final PostgresLog log;
     private final PostgresTenants tenants;
@@ -95,26 +95,26 @@ public final class PostgresStore implements Store<Connection> {
     private volatile List<String> transactionalProjections = List.of();
 
     private PostgresStore(Builder settings) {
-        Database database =
-                new Database(settings.schema, settings.pool, DirectConnections.of(settings.pool, settings.direct));
+        StoreContext storeContext =
+                new StoreContext(settings.schema, settings.pool, DirectConnections.of(settings.pool, settings.direct));
         this.ownPool = settings.ownPool;
         this.interceptor = settings.interceptor;
-        this.opening = new Opening(database, settings.mode);
-        this.appends = new PostgresAppends(database);
-        this.untold = new UntoldTenants(database, platform);
-        this.outbox = new PostgresOutbox(database, untold);
-        this.log = new PostgresLog(database);
-        this.tenants = new PostgresTenants(database);
-        this.cursors = new PostgresCursors(database, settings.deliveries(), interceptor);
-        this.parked = new PostgresParked(database);
-        this.attachments = new PostgresAttachments(database);
-        this.queues = new PostgresQueues(database);
-        this.claims = new PostgresClaims(database);
-        this.retention = new PostgresRetention(database);
-        this.distances = new PostgresDistances(database);
-        this.history = new PostgresHistory(database);
-        this.leases = new PostgresLeases(database);
-        this.wakes = new PostgresWakes(database);
+        this.storeOpener = new StoreOpener(storeContext, settings.mode);
+        this.appends = new PostgresAppends(storeContext);
+        this.untold = new TenantNotifyDebouncer(storeContext, platform);
+        this.outbox = new PostgresOutbox(storeContext, untold);
+        this.log = new PostgresLog(storeContext);
+        this.tenants = new PostgresTenants(storeContext);
+        this.cursors = new PostgresCursors(storeContext, settings.deliveries(), interceptor);
+        this.parked = new PostgresParked(storeContext);
+        this.attachments = new PostgresAttachments(storeContext);
+        this.queues = new PostgresQueues(storeContext);
+        this.claims = new PostgresClaims(storeContext);
+        this.retention = new PostgresRetention(storeContext);
+        this.distances = new PostgresDistances(storeContext);
+        this.history = new PostgresHistory(storeContext);
+        this.leases = new PostgresLeases(storeContext);
+        this.wakes = new PostgresWakes(storeContext);
     }
 
     /**
@@ -185,7 +185,7 @@ public final class PostgresStore implements Store<Connection> {
      * @throws IllegalArgumentException if the name is not a plain lower-case name
      */
     public static String script(String schema) {
-        return new Script(new SchemaName(Objects.requireNonNull(schema, "schema"))).text();
+        return new DdlScript(new SchemaName(Objects.requireNonNull(schema, "schema"))).text();
     }
 
     /**
@@ -199,7 +199,7 @@ public final class PostgresStore implements Store<Connection> {
      * @throws IllegalArgumentException if the schema or the prefix is not a plain lower-case name
      */
     public static String script(String schema, String rolePrefix) {
-        return new Script(new SchemaName(Objects.requireNonNull(schema, "schema")))
+        return new DdlScript(new SchemaName(Objects.requireNonNull(schema, "schema")))
                 .text(Objects.requireNonNull(rolePrefix, "rolePrefix"));
     }
 
@@ -213,7 +213,7 @@ public final class PostgresStore implements Store<Connection> {
      * @throws IllegalArgumentException if the name is not a plain lower-case name, or this release has no such version
      */
     public static String upgradeScript(String schema, int fromVersion) {
-        return new Script(new SchemaName(Objects.requireNonNull(schema, "schema"))).upgrade(fromVersion);
+        return new DdlScript(new SchemaName(Objects.requireNonNull(schema, "schema"))).upgrade(fromVersion);
     }
 
     @Override
@@ -235,7 +235,7 @@ public final class PostgresStore implements Store<Connection> {
                 .filter(child -> child.kind().equalsIgnoreCase(ChildSpec.Kind.TRANSACTIONAL.name()))
                 .map(Declaration.Child::name)
                 .toList();
-        return opening.open(declaration);
+        return storeOpener.open(declaration);
     }
 
     @Override
@@ -243,7 +243,7 @@ public final class PostgresStore implements Store<Connection> {
         if (interceptor != null && !transactionalProjections.isEmpty()) {
             interceptor.check(transactionalProjections);
         }
-        opening.checkMayRun();
+        storeOpener.checkMayRun();
     }
 
     @Override

@@ -7,7 +7,7 @@ import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import dev.fanout.Settings;
 import dev.fanout.internal.json.BoundedEncoder;
-import dev.fanout.internal.json.Storable;
+import dev.fanout.internal.json.JsonbValidator;
 import java.util.List;
 
 /**
@@ -41,7 +41,7 @@ final class BatchEncoder {
     String encode(Append.Content content, String what, long headers) {
         String json;
         try {
-            json = Storable.asPrinted(checkedText(content, what, headers), payloadLimit);
+            json = JsonbValidator.asPrinted(checkedText(content, what, headers), payloadLimit);
         } catch (CodecException refusal) {
             throw new AppendRefusedException(what + " can't be stored as JSON: " + refusal.getMessage(), refusal);
         }
@@ -53,7 +53,7 @@ final class BatchEncoder {
         String given = content.json();
         if (given != null && given.length() > payloadLimit) {
             // Measure first: the codec's check copies every string of the document.
-            checkedSize(Storable.asPrinted(given, payloadLimit), what, headers);
+            checkedSize(JsonbValidator.asPrinted(given, payloadLimit), what, headers);
         }
         if (given == null && codec instanceof BoundedEncoder bounded) {
             // The margin is for a mapper that indents: white space does not count towards the limit.

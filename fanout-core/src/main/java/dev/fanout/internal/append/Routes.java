@@ -212,7 +212,7 @@ public final class Routes {
     }
 
     private static Route route(EntityRef entity, Layout.Stream stream) {
-        return new Route(stream.lane(), stream.no(), Partitioner.partition(entity, stream));
+        return new Route(stream.lane(), stream.no(), PartitionFunction.partition(entity, stream));
     }
 
     private static void checkStored(StreamSpec spec, Layout layout) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Waiting until a child has applied an event. Begin with {@code Waits}. */
+/** Lets callers wait until an event is applied. */
 @NullMarked
 package dev.fanout.internal.await;
 

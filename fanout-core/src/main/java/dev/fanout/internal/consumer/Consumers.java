@@ -5,11 +5,12 @@ import dev.fanout.Consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
-import dev.fanout.internal.lag.Starvation;
-import dev.fanout.internal.step.Activity;
-import dev.fanout.internal.step.Aside;
-import dev.fanout.internal.step.Outages;
-import dev.fanout.internal.step.WarningThrottle;
+import dev.fanout.internal.lag.StarvationPublisher;
+import dev.fanout.internal.log.EventCache;
+import dev.fanout.internal.runtime.AsyncCalls;
+import dev.fanout.internal.runtime.OutageTracker;
+import dev.fanout.internal.runtime.WarningThrottle;
+import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import java.time.Duration;
@@ -29,15 +30,15 @@ public final class Consumers {
     private final Settings settings;
     private final FanoutListener listener;
     private final Platform platform;
-    private final Outages outages;
-    private final Starvation starvation;
+    private final OutageTracker outageTracker;
+    private final StarvationPublisher starvationPublisher;
     private final Duration late;
     private final WarningThrottle warnings;
     private final Predicate<String> isQueue;
-    private final Facts facts;
-    private final Map<String, Desk> desks = new ConcurrentHashMap<>();
+    private final EventCache eventCache;
+    private final Map<String, ItemClaimer> desks = new ConcurrentHashMap<>();
     private final List<Running> running = new CopyOnWriteArrayList<>();
-    private final Map<String, DepthWatch> watches = new ConcurrentHashMap<>();
+    private final Map<String, DepthMonitor> watches = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
     private volatile boolean open;
 
@@ -50,8 +51,8 @@ public final class Consumers {
      * @param late how long nothing may succeed before a queue is starved
      * @param warnings limits warnings per instance
      * @param isQueue whether this process declares a child as a queue
-     * @param starvation where a consumer reports that nothing succeeds
-     * @param outages what becomes of failures
+     * @param starvationPublisher where a consumer reports that nothing succeeds
+     * @param outageTracker what becomes of failures
      */
     public Consumers(
             Store<?> store,
@@ -60,18 +61,18 @@ public final class Consumers {
             Duration late,
             WarningThrottle warnings,
             Predicate<String> isQueue,
-            Starvation starvation,
-            Outages outages) {
+            StarvationPublisher starvationPublisher,
+            OutageTracker outageTracker) {
         this.store = store;
         this.settings = settings;
         this.listener = listener;
         this.late = late;
         this.warnings = warnings;
         this.isQueue = isQueue;
-        this.starvation = starvation;
+        this.starvationPublisher = starvationPublisher;
         this.platform = store.platform();
-        this.outages = outages;
-        this.facts = new Facts(store.claims());
+        this.outageTracker = outageTracker;
+        this.eventCache = new EventCache(store.claims());
     }
 
     /**
@@ -80,16 +81,16 @@ public final class Consumers {
      * @param queue its name
      * @return the same each time
      */
-    public Desk desk(String queue) {
+    public ItemClaimer itemClaimer(String queue) {
         return desks.computeIfAbsent(queue, this::open);
     }
 
-    private Desk open(String queue) {
-        return new Desk(queue, store.claims(), settings, platform, facts, watch(queue));
+    private ItemClaimer open(String queue) {
+        return new ItemClaimer(queue, store.claims(), settings, platform, eventCache, watch(queue));
     }
 
-    private DepthWatch watch(String queue) {
-        return watches.computeIfAbsent(queue, name -> new DepthWatch(name, store, listener, outages, warnings));
+    private DepthMonitor watch(String queue) {
+        return watches.computeIfAbsent(queue, name -> new DepthMonitor(name, store, listener, outageTracker, warnings));
     }
 
     /**
@@ -98,9 +99,9 @@ public final class Consumers {
      * @param child its name
      */
     public void filled(String child) {
-        Desk desk = desks.get(child);
-        if (desk != null) {
-            desk.filled();
+        ItemClaimer itemClaimer = desks.get(child);
+        if (itemClaimer != null) {
+            itemClaimer.filled();
         } else if (isQueue.test(child)) {
             watch(child).filled();
         }
@@ -108,7 +109,7 @@ public final class Consumers {
 
     /** Drops the cached events, and with them each desk's cached lines. */
     public void invalidateCaches() {
-        facts.invalidate();
+        eventCache.invalidate();
     }
 
     /** Tells that the store is open: whoever began before that begins now. */
@@ -152,7 +153,7 @@ public final class Consumers {
             inTime &= platform.await(end, Math.max(0, deadline - platform.nanoTime()));
         }
         running.forEach(Running::quit);
-        for (DepthWatch watch : watches.values()) {
+        for (DepthMonitor watch : watches.values()) {
             inTime &= platform.await(watch.stop(), Math.max(0, deadline - platform.nanoTime()));
         }
         return inTime;
@@ -161,24 +162,27 @@ public final class Consumers {
     /** One consumer on the platform's threads. */
     private final class Running implements Consumer {
 
-        private final Desk desk;
-        private final Runner runner;
-        private final Activity activity;
-        private final Activity renewal;
+        private final ItemClaimer itemClaimer;
+        private final ConsumerWorker consumerWorker;
+        private final WorkerRunner workerRunner;
+        private final WorkerRunner renewal;
         private final Runnable signal = this::signal;
 
         Running(String queue, String name, ConsumerSpec spec) {
-            this.desk = desk(queue);
-            StarvationReporter reporter = new StarvationReporter(queue, starvation, late, warnings, platform);
-            InHand inHand = new InHand(platform, spec.lease(), this::signalRenewal);
-            this.renewal = new Activity(
-                    platform, new LeaseRenewer(name + "/leases", desk, inHand, spec.lease(), platform), outages);
-            this.runner = new Runner(name, desk, spec, settings, platform, reporter, inHand, signal);
-            this.activity = new Activity(platform, runner, outages);
+            this.itemClaimer = itemClaimer(queue);
+            StarvationReporter reporter = new StarvationReporter(queue, starvationPublisher, late, warnings, platform);
+            ItemLeases itemLeases = new ItemLeases(platform, spec.lease(), this::signalRenewal);
+            this.renewal = new WorkerRunner(
+                    platform,
+                    new LeaseRenewer(name + "/leases", itemClaimer, itemLeases, spec.lease(), platform),
+                    outageTracker);
+            this.consumerWorker =
+                    new ConsumerWorker(name, itemClaimer, spec, settings, platform, reporter, itemLeases, signal);
+            this.workerRunner = new WorkerRunner(platform, consumerWorker, outageTracker);
         }
 
         private void signal() {
-            activity.signal();
+            workerRunner.signal();
         }
 
         private void signalRenewal() {
@@ -186,26 +190,26 @@ public final class Consumers {
         }
 
         void begin() {
-            desk.tell(signal);
+            itemClaimer.tell(signal);
             if (open) {
-                activity.signal();
+                workerRunner.signal();
             }
         }
 
         CompletableFuture<Boolean> end() {
-            CompletableFuture<Boolean> ended = runner.stop();
-            activity.signal();
+            CompletableFuture<Boolean> ended = consumerWorker.stop();
+            workerRunner.signal();
             return ended;
         }
 
         void quit() {
-            desk.forget(signal);
-            CompletableFuture<Void> unused = CompletableFuture.allOf(activity.stop(), renewal.stop());
+            itemClaimer.forget(signal);
+            CompletableFuture<Void> unused = CompletableFuture.allOf(workerRunner.stop(), renewal.stop());
         }
 
         @Override
         public boolean stop(Duration timeout) {
-            long patience = Aside.nanos(Objects.requireNonNull(timeout, "timeout"));
+            long patience = AsyncCalls.nanos(Objects.requireNonNull(timeout, "timeout"));
             if (platform.isInside()) {
                 throw new IllegalStateException(
                         "stop() was called by code that the engine is calling, and would wait for itself:"

@@ -3,8 +3,8 @@ package dev.fanout.internal.consumer;
 
 import dev.fanout.Queue.Item;
 import dev.fanout.Queue.Settled;
-import dev.fanout.internal.step.Next;
-import dev.fanout.internal.step.Worker;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.List;
 /**
  * Renews the leases of one consumer's items, from their claim until the store has recorded their outcome.
  *
- * <p>It is a worker of its own because the {@link Runner} can block for longer than a lease while it waits for a pooled
+ * <p>It is a worker of its own because the {@link ConsumerWorker} can block for longer than a lease while it waits for a pooled
  * connection to claim or to acknowledge.
  */
 final class LeaseRenewer implements Worker {
@@ -21,16 +21,16 @@ final class LeaseRenewer implements Worker {
     private static final int RETRIES_PER_LEASE = 8;
 
     private final String name;
-    private final Desk desk;
-    private final InHand inHand;
+    private final ItemClaimer itemClaimer;
+    private final ItemLeases itemLeases;
     private final Duration lease;
     private final Platform platform;
     private boolean failed;
 
-    LeaseRenewer(String name, Desk desk, InHand inHand, Duration lease, Platform platform) {
+    LeaseRenewer(String name, ItemClaimer itemClaimer, ItemLeases itemLeases, Duration lease, Platform platform) {
         this.name = name;
-        this.desk = desk;
-        this.inHand = inHand;
+        this.itemClaimer = itemClaimer;
+        this.itemLeases = itemLeases;
         this.lease = lease;
         this.platform = platform;
     }
@@ -41,19 +41,19 @@ final class LeaseRenewer implements Worker {
     }
 
     @Override
-    public Next step() {
+    public NextStep step() {
         long now = platform.nanoTime();
-        List<Item> due = inHand.toRenew();
+        List<Item> due = itemLeases.toRenew();
         // After a failure nothing is due only if the items were settled, which also shows that the store is back.
         boolean idle = due.isEmpty() && !failed;
         if (!due.isEmpty()) {
             failed = true;
-            Settled renewed = desk.extend(due, lease);
-            inHand.renewed(renewed.done(), now);
-            inHand.lost(renewed.lost());
+            Settled renewed = itemClaimer.extend(due, lease);
+            itemLeases.renewed(renewed.done(), now);
+            itemLeases.lost(renewed.lost());
         }
         failed = false;
-        return new Next(Math.max(1, inHand.renewsIn()), idle);
+        return new NextStep(Math.max(1, itemLeases.renewsIn()), idle);
     }
 
     @Override

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
-import dev.fanout.internal.lag.Starvation;
-import dev.fanout.internal.step.Aside;
-import dev.fanout.internal.step.SafeLogger;
-import dev.fanout.internal.step.WarningThrottle;
+import dev.fanout.internal.lag.StarvationPublisher;
+import dev.fanout.internal.runtime.AsyncCalls;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
@@ -14,11 +14,11 @@ final class StarvationReporter {
 
     private static final SafeLogger LOG = SafeLogger.of(StarvationReporter.class);
 
-    /** Long enough for a {@link Probe} to get past a few dozen poison items without a warning. */
+    /** Long enough for a {@link UntriedItemProbe} to get past a few dozen poison items without a warning. */
     private static final long WARN_AFTER = Duration.ofSeconds(5).toNanos();
 
     private final String queue;
-    private final Starvation starvation;
+    private final StarvationPublisher starvationPublisher;
     private final long reportAfter;
     private final WarningThrottle warnings;
     private final Platform platform;
@@ -31,15 +31,19 @@ final class StarvationReporter {
     private String cause = "";
 
     StarvationReporter(
-            String queue, Starvation starvation, Duration late, WarningThrottle warnings, Platform platform) {
+            String queue,
+            StarvationPublisher starvationPublisher,
+            Duration late,
+            WarningThrottle warnings,
+            Platform platform) {
         this.queue = queue;
-        this.starvation = starvation;
-        this.reportAfter = Aside.nanos(late);
+        this.starvationPublisher = starvationPublisher;
+        this.reportAfter = AsyncCalls.nanos(late);
         this.warnings = warnings;
         this.platform = platform;
     }
 
-    /** Records a failure that {@link Blame} attributes to an outage. */
+    /** Records a failure that {@link FailureClassifier} attributes to an outage. */
     void failed(String cause) {
         this.cause = cause;
         if (!failing) {
@@ -85,9 +89,9 @@ final class StarvationReporter {
             }
             if (failing && elapsed >= reportAfter) {
                 reported = true;
-                starvation.report(queue, Duration.ofNanos(elapsed), cause);
+                starvationPublisher.report(queue, Duration.ofNanos(elapsed), cause);
             } else if (reported) {
-                starvation.clear(queue);
+                starvationPublisher.clear(queue);
                 reported = false;
             }
         } catch (RuntimeException failure) {
@@ -96,7 +100,7 @@ final class StarvationReporter {
         }
         long now = platform.nanoTime();
         long untilLate = since + reportAfter - now;
-        long refresh = Starvation.REFRESH.toNanos();
+        long refresh = StarvationPublisher.REFRESH.toNanos();
         checkAt = now + (untilLate > 0 ? Math.min(untilLate, refresh) : refresh);
     }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Works off what waits for the instances of queues. Begin with {@code Desk}; the protocol is in docs/queues.md. */
+/** Claims and handles queue items. */
 @NullMarked
 package dev.fanout.internal.consumer;
 

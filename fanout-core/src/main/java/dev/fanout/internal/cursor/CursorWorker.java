@@ -5,12 +5,26 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.cursor.Held.Poison;
-import dev.fanout.internal.cursor.SlabPlan.Due;
-import dev.fanout.internal.node.Ownership;
-import dev.fanout.internal.step.Backoff;
-import dev.fanout.internal.step.Next;
-import dev.fanout.internal.step.Worker;
+import dev.fanout.internal.delivery.CursorState;
+import dev.fanout.internal.delivery.Delivery;
+import dev.fanout.internal.delivery.DeliveryResult;
+import dev.fanout.internal.delivery.FilterRunner;
+import dev.fanout.internal.delivery.ProjectionInvoker;
+import dev.fanout.internal.delivery.RetryTracker;
+import dev.fanout.internal.delivery.RetryTracker.Poison;
+import dev.fanout.internal.delivery.SlabPlan;
+import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.SlabSizer;
+import dev.fanout.internal.log.CacheInvalidation;
+import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.LogCache;
+import dev.fanout.internal.log.MemoryBudget;
+import dev.fanout.internal.log.PartitionReader;
+import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.Deadline;
+import dev.fanout.internal.runtime.LeaseGuard;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
@@ -42,11 +56,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>States: idle → delivering → idle; delivering → failing, where nothing of the child succeeds: it pauses, ever longer, and
  * sets nothing aside; delivering → holding, where others succeed and some entities don't: those alone pause, and are parked
- * if they go on failing ({@link Held}).
+ * if they go on failing ({@link RetryTracker}).
  *
  * @param <T> the transaction handle of the store
  */
-public final class CursorWorker<T> implements Worker, Slabs.Reader {
+public final class CursorWorker<T> implements Worker, LogCache.Reader {
 
     /** A delay child looks at the database's clock at least this often. */
     private static final Duration LONGEST_SLEEP = Duration.ofSeconds(30);
@@ -62,33 +76,33 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
     private final Lease lease;
     private final Attachment attachment;
     private final StreamPartition partition;
-    private final Drive<T> drive;
-    private final Sieve sieve;
+    private final ChildRuntime<T> childRuntime;
+    private final FilterRunner filterRunner;
     private final Delivery<T> delivery;
-    private final Ledger<T> ledger;
-    private final Reading reading;
-    private final Outlook outlook;
-    private final Replay<T> replay;
-    private final Held held;
-    private final Pace pace;
+    private final CursorState<T> cursorState;
+    private final PartitionReader partitionReader;
+    private final SlabSelector slabSelector;
+    private final ParkedRedelivery<T> parkedRedelivery;
+    private final RetryTracker retryTracker;
+    private final SlabSizer slabSizer;
     private final Settings settings;
     private final FanoutListener listener;
-    private final Ownership ownership;
-    private final Reports reports;
+    private final LeaseGuard leaseGuard;
+    private final CursorReporter cursorReporter;
     private final Platform platform;
     private final Backoff backoff;
     private final Runnable signal;
-    private final Slabs slabs;
-    private final Doubt doubt;
+    private final LogCache logCache;
+    private final CacheInvalidation cacheInvalidation;
     private final AtomicBoolean asked = new AtomicBoolean(true);
 
-    private volatile @Nullable Pause sleep;
+    private volatile @Nullable Deadline sleep;
 
     private boolean over;
     private boolean lastWasFull;
     private boolean lingered;
-    private @Nullable Pause pause;
-    private @Nullable Pause replaying;
+    private @Nullable Deadline deadline;
+    private @Nullable Deadline replaying;
 
     /**
      * Makes the cursor of a child in a partition.
@@ -96,54 +110,67 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
      * @param lease the lease of the child's partition
      * @param attachment the child's attachment
      * @param partition the partition
-     * @param sources where records are read, and cursors, gates and parked events kept
-     * @param drive what the child drives
-     * @param surroundings what all cursors of the node share
+     * @param cursorStores where records are read, and cursors, gates and parked events kept
+     * @param childRuntime what the child drives
+     * @param cursorContext what all cursors of the node share
      * @param signal asks for a step
      */
     public CursorWorker(
             Lease lease,
             Attachment attachment,
             StreamPartition partition,
-            Sources<T> sources,
-            Drive<T> drive,
-            Surroundings surroundings,
+            CursorStores<T> cursorStores,
+            ChildRuntime<T> childRuntime,
+            CursorContext cursorContext,
             Runnable signal) {
         this.lease = lease;
         this.attachment = attachment;
         this.partition = partition;
-        this.drive = drive;
-        this.slabs = surroundings.slabs();
-        this.doubt = new Doubt(slabs);
-        this.settings = surroundings.settings();
-        this.listener = surroundings.listener();
-        this.ownership = surroundings.ownership();
-        this.platform = surroundings.platform();
+        this.childRuntime = childRuntime;
+        this.logCache = cursorContext.logCache();
+        this.cacheInvalidation = new CacheInvalidation(logCache);
+        this.settings = cursorContext.settings();
+        this.listener = cursorContext.listener();
+        this.leaseGuard = cursorContext.leaseGuard();
+        this.platform = cursorContext.platform();
         this.signal = signal;
-        this.reports = new Reports(attachment, partition.partition(), surroundings);
-        Handler handler = new Handler(platform, settings.handlerTimeout(), reports, drive.incarnation());
-        this.ledger = new Ledger<>(lease, attachment, partition.partition(), sources.cursors(), settings.slabRecords());
-        this.delivery =
-                drive.delivery(attachment.child(), sources, handler, ledger, () -> ownership.holds(lease), platform);
-        this.sieve = new Sieve(drive.passing(), drive.way(), handler, sources.isPaged());
-        Budget budget = surroundings.budget();
-        this.replay = new Replay<>(
+        this.cursorReporter = new CursorReporter(attachment, partition.partition(), cursorContext);
+        ProjectionInvoker projectionInvoker =
+                new ProjectionInvoker(platform, settings.handlerTimeout(), cursorReporter, childRuntime.incarnation());
+        this.cursorState = new CursorState<>(
+                lease, attachment, partition.partition(), cursorStores.cursors(), settings.slabRecords());
+        this.delivery = childRuntime.delivery(
+                attachment.child(),
+                cursorStores,
+                projectionInvoker,
+                cursorState,
+                () -> leaseGuard.holds(lease),
+                platform);
+        this.filterRunner = new FilterRunner(
+                childRuntime.childFilter(), childRuntime.way(), projectionInvoker, cursorStores.isPaged());
+        MemoryBudget memoryBudget = cursorContext.memoryBudget();
+        this.parkedRedelivery = new ParkedRedelivery<>(
                 attachment,
                 partition.partition(),
-                sources.parked(),
-                drive,
-                sieve,
+                cursorStores.parked(),
+                childRuntime,
+                filterRunner,
                 delivery,
-                new Pace(budget, FIRST_PAGE),
+                new SlabSizer(memoryBudget, FIRST_PAGE),
                 platform,
-                ledger,
+                cursorState,
                 this::arrived);
         this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
-        this.held = new Held(drive.health(), settings, backoff);
-        this.pace = new Pace(budget, FIRST_SLAB);
-        this.reading = new Reading(partition, attachment, sources, slabs);
-        this.outlook = new Outlook(
-                reading, settings, budget, pace, platform, drive.spec().concurrency());
+        this.retryTracker = new RetryTracker(childRuntime.childHealth(), settings, backoff);
+        this.slabSizer = new SlabSizer(memoryBudget, FIRST_SLAB);
+        this.partitionReader = new PartitionReader(partition, attachment, cursorStores, logCache);
+        this.slabSelector = new SlabSelector(
+                partitionReader,
+                settings,
+                memoryBudget,
+                slabSizer,
+                platform,
+                childRuntime.spec().concurrency());
     }
 
     @Override
@@ -176,12 +203,12 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
 
     @Override
     public long position() {
-        return ledger.position();
+        return cursorState.position();
     }
 
     @Override
     public void grown() {
-        Pause known = sleep;
+        Deadline known = sleep;
         // nothing that comes now is due before what it sleeps for
         if (known == null || known.isOver(platform.nanoTime())) {
             signal.run();
@@ -196,7 +223,7 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
 
     /** Tells that what it remembers may be more than the store does. */
     public void doubt() {
-        doubt.raise();
+        cacheInvalidation.raise();
     }
 
     /**
@@ -205,97 +232,97 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
      * @param told whether somebody calls {@link #doubt()} when there is reason to
      */
     public void trust(boolean told) {
-        reading.trust(told);
+        partitionReader.trust(told);
     }
 
     @Override
-    public Next step() throws Exception {
+    public NextStep step() throws Exception {
         if (over) {
-            return Next.ON_SIGNAL;
+            return NextStep.ON_SIGNAL;
         }
-        if (!ownership.holds(lease)) {
-            return Next.idleFor(settings.reconcileInterval());
+        if (!leaseGuard.holds(lease)) {
+            return NextStep.idleFor(settings.reconcileInterval());
         }
         sleep = null;
         Duration left = leftOfPause();
         if (!left.isZero()) {
-            return Next.idleFor(left);
+            return NextStep.idleFor(left);
         }
         try {
-            if (!reading.isTrusted() && !ledger.isAsStored()) {
+            if (!partitionReader.isTrusted() && !cursorState.isAsStored()) {
                 doubt();
             }
-            if (doubt.isRaised()) {
+            if (cacheInvalidation.isRaised()) {
                 forget();
             }
-            Pause turn = replaying;
+            Deadline turn = replaying;
             if ((turn == null || !turn.isOver(platform.nanoTime())) && asked.getAndSet(false)) {
                 return replay();
             }
             replaying = null;
-            return examine().orSooner(delivery.aside()).orSooner(asked.get() ? Next.NOW : Next.ON_SIGNAL);
+            return examine().orSooner(delivery.aside()).orSooner(asked.get() ? NextStep.NOW : NextStep.ON_SIGNAL);
         } catch (StoreUnavailableException lost) {
             doubt();
             // so much may have taken longer than an answer may
-            pace.slower();
+            slabSizer.slower();
             throw lost;
         } catch (FencedException stale) {
             over = true;
             listener.fenced(lease.resource());
-            ownership.lost(lease);
-            return Next.ON_SIGNAL;
+            leaseGuard.lost(lease);
+            return NextStep.ON_SIGNAL;
         } catch (ForgottenException forgotten) {
             listener.reloaded(lease.resource());
             doubt();
-            return Next.NOW;
+            return NextStep.NOW;
         } catch (UnreadableException | OutOfMemoryError tooMuch) {
             return withLess(tooMuch);
         } catch (RuntimeException failure) {
-            reports.stepFailed(failure);
+            cursorReporter.stepFailed(failure);
             throw failure;
         } finally {
-            ledger.rest(slabs.cursors());
+            cursorState.rest(logCache.cursors());
         }
     }
 
     /** Reads less and less, at last event by event: only the one that can't be read is in the way. */
-    private Next withLess(Throwable tooMuch) {
-        boolean lookedFurther = outlook.narrow(ledger.position());
+    private NextStep withLess(Throwable tooMuch) {
+        boolean lookedFurther = slabSelector.narrow(cursorState.position());
         doubt();
         forget();
         if (lookedFurther) {
-            return Next.NOW;
+            return NextStep.NOW;
         }
-        if (pace.isSlowest()) {
+        if (slabSizer.isSlowest()) {
             return failing(Outcome.failed(tooMuch));
         }
-        pace.slower();
-        reports.unreadable(ledger.position(), pace.records(), tooMuch);
-        return Next.NOW;
+        slabSizer.slower();
+        cursorReporter.unreadable(cursorState.position(), slabSizer.records(), tooMuch);
+        return NextStep.NOW;
     }
 
     private Duration leftOfPause() {
-        Pause known = pause;
+        Deadline known = deadline;
         return known == null ? Duration.ZERO : known.left(platform.nanoTime());
     }
 
     private void forget() {
-        doubt.settle();
-        ledger.forget();
-        held.clear();
-        outlook.forget();
+        cacheInvalidation.settle();
+        cursorState.forget();
+        retryTracker.clear();
+        slabSelector.forget();
         asked.set(true);
     }
 
     /** One page of what is asked for parked events, then the next one, or whatever is next if that has waited for a while. */
-    private Next replay() throws Exception {
+    private NextStep replay() throws Exception {
         if (replaying == null) {
-            replaying = new Pause(platform.nanoTime(), REPLAYED_AT_ONCE);
+            replaying = new Deadline(platform.nanoTime(), REPLAYED_AT_ONCE);
         }
-        Replay.Page page;
+        ParkedRedelivery.Page page;
         boolean done = false;
         try {
-            page = replay.next();
+            page = parkedRedelivery.next();
             done = !page.worked();
         } finally {
             if (!done) {
@@ -303,93 +330,103 @@ public final class CursorWorker<T> implements Worker, Slabs.Reader {
             }
         }
         return page.refusal()
-                .map(refusal -> Answers.isForAll(refusal) ? failing(refusal) : Next.NOW)
-                .orElse(Next.NOW);
+                .map(refusal -> DeliveryResult.isForAll(refusal) ? failing(refusal) : NextStep.NOW)
+                .orElse(NextStep.NOW);
     }
 
-    private Next examine() throws Exception {
-        held.passed(ledger.at().position(), ledger.ahead());
-        Outlook.View view = outlook.from(ledger, held);
+    private NextStep examine() throws Exception {
+        retryTracker.passed(cursorState.at().position(), cursorState.ahead());
+        SlabSelector.View view = slabSelector.from(cursorState, retryTracker);
         if (view.records().isEmpty()) {
             lastWasFull = false;
-            return view.dueIn().map(this::sleepUntilDue).orElse(Next.ON_SIGNAL);
+            return view.dueIn().map(this::sleepUntilDue).orElse(NextStep.ON_SIGNAL);
         }
         if (isWorthFattening(view.records())) {
             lingered = true;
-            return Next.after(settings.linger());
+            return NextStep.after(settings.linger());
         }
         lingered = false;
-        lastWasFull = !view.isFar() && view.slab() >= pace.records();
+        lastWasFull = !view.isFar() && view.slab() >= slabSizer.records();
         return deliver(view, platform.nanoTime());
     }
 
-    private Next sleepUntilDue(Duration dueIn) {
+    private NextStep sleepUntilDue(Duration dueIn) {
         Duration length = dueIn.compareTo(LONGEST_SLEEP) < 0 ? dueIn : LONGEST_SLEEP;
-        sleep = new Pause(platform.nanoTime(), length);
-        return Next.after(length);
+        sleep = new Deadline(platform.nanoTime(), length);
+        return NextStep.after(length);
     }
 
     /** A cursor that was busy waits once for a thin slab to grow; one that was idle never does. */
     private boolean isWorthFattening(List<LogRecord> slab) {
-        return lastWasFull && !lingered && slab.size() < pace.records() / 4;
+        return lastWasFull && !lingered && slab.size() < slabSizer.records() / 4;
     }
 
-    private Next deliver(Outlook.View view, long begun) throws Exception {
-        Examination examination = new Examination(view, sieve, ledger, held, drive.latestOnly(), platform, begun);
-        SlabPlan plan = examination.plan();
-        SlabSteps<T> steps = new SlabSteps<>(plan, ledger, drive, this::arrived, replay.parkedUpTo(plan.first()));
-        Iterator<List<Due>> shares = outlook.shares(examination, held.entities());
-        Round<T> round = new Round<>(plan, shares, delivery, steps, held, () -> ownership.holds(lease), platform);
-        round.run();
-        List<Poison> poison = poison(plan, round, begun);
-        if (plan.hasNews(ledger.at().position()) || !poison.isEmpty()) {
+    private NextStep deliver(SlabSelector.View view, long begun) throws Exception {
+        SlabPlanner slabPlanner = new SlabPlanner(
+                view, filterRunner, cursorState, retryTracker, childRuntime.latestOnly(), platform, begun);
+        SlabPlan plan = slabPlanner.plan();
+        SlabCheckpointer<T> steps = new SlabCheckpointer<>(
+                plan, cursorState, childRuntime, this::arrived, parkedRedelivery.parkedUpTo(plan.first()));
+        Iterator<List<Due>> shares = slabSelector.shares(slabPlanner, retryTracker.entities());
+        DeliveryAttempt<T> deliveryAttempt = new DeliveryAttempt<>(
+                plan, shares, delivery, steps, retryTracker, () -> leaseGuard.holds(lease), platform);
+        deliveryAttempt.run();
+        List<Poison> poison = poison(plan, deliveryAttempt, begun);
+        if (plan.hasNews(cursorState.at().position()) || !poison.isEmpty()) {
             Advance step = steps.step(poison.stream().map(Poison::blocked).toList());
-            ledger.writeOnly(step);
+            cursorState.writeOnly(step);
             steps.written(step);
-            reports.parked(poison);
+            cursorReporter.parked(poison);
         }
-        int before = ledger.ahead().size();
-        ledger.ahead().putAll(plan.ahead());
-        outlook.took(view, round, platform.nanoTime() - begun);
-        boolean standsStill =
-                !round.hasSucceeded() && poison.isEmpty() && ledger.ahead().size() == before;
-        Outcome refusal = round.refusal();
-        if (refusal != null && (round.isOver() || (standsStill && held.isSuspect()))) {
+        int before = cursorState.ahead().size();
+        cursorState.ahead().putAll(plan.ahead());
+        slabSelector.took(view, deliveryAttempt, platform.nanoTime() - begun);
+        boolean standsStill = !deliveryAttempt.hasSucceeded()
+                && poison.isEmpty()
+                && cursorState.ahead().size() == before;
+        Outcome refusal = deliveryAttempt.refusal();
+        if (refusal != null && (deliveryAttempt.isOver() || (standsStill && retryTracker.isSuspect()))) {
             return failing(refusal);
         }
-        report(refusal == null ? examination.refusal() : refusal, !poison.isEmpty());
-        return standsStill && plan.settledFromStart() == 0 ? held.rest(view.dueIn(), platform.nanoTime()) : Next.NOW;
+        report(refusal == null ? slabPlanner.refusal() : refusal, !poison.isEmpty());
+        return standsStill && plan.settledFromStart() == 0
+                ? retryTracker.rest(view.dueIn(), platform.nanoTime())
+                : NextStep.NOW;
     }
 
     /** The entities to set aside, settled as parked. */
-    private List<Poison> poison(SlabPlan plan, Round<T> round, long begun) {
-        boolean alone = !round.hasSucceeded() && outlook.isTooQuiet(plan, held, attachment.isCopy());
-        boolean cramped = !round.hasSucceeded() && outlook.isFull(ledger);
-        List<Poison> poison = held.takePoison(plan, begun, platform.nanoTime(), alone, cramped);
+    private List<Poison> poison(SlabPlan plan, DeliveryAttempt<T> deliveryAttempt, long begun) {
+        boolean alone =
+                !deliveryAttempt.hasSucceeded() && slabSelector.isTooQuiet(plan, retryTracker, attachment.isCopy());
+        boolean cramped = !deliveryAttempt.hasSucceeded() && slabSelector.isFull(cursorState);
+        List<Poison> poison = retryTracker.takePoison(plan, begun, platform.nanoTime(), alone, cramped);
         poison.forEach(one -> plan.park(one.record().entityNo()));
         return poison;
     }
 
     private void report(@Nullable Outcome refusal, boolean parked) {
         if (refusal != null && !parked) {
-            reports.failed(
-                    refusal, ledger.position(), held.next(platform.nanoTime()).orElse(Duration.ZERO));
-        } else if (held.isEmpty()) {
-            reports.flows();
+            cursorReporter.failed(
+                    refusal,
+                    cursorState.position(),
+                    retryTracker.next(platform.nanoTime()).orElse(Duration.ZERO));
+        } else if (retryTracker.isEmpty()) {
+            cursorReporter.flows();
         }
     }
 
     /** Nothing succeeds, or the projection asked for it: the whole partition waits. */
-    private Next failing(Outcome refusal) {
-        Duration length =
-                refusal instanceof Outcome.Retry retry ? Answers.pause(retry) : backoff.pause(reports.failures() + 1);
-        pause = new Pause(platform.nanoTime(), length);
-        reports.failed(refusal, ledger.position(), length);
-        return Next.after(length);
+    private NextStep failing(Outcome refusal) {
+        Duration length = refusal instanceof Outcome.Retry retry
+                ? DeliveryResult.pause(retry)
+                : backoff.pause(cursorReporter.failures() + 1);
+        deadline = new Deadline(platform.nanoTime(), length);
+        cursorReporter.failed(refusal, cursorState.position(), length);
+        return NextStep.after(length);
     }
 
     private void arrived(Advance step, List<LogRecord> acknowledged) {
-        drive.wrote(step);
-        reports.written(step, acknowledged);
+        childRuntime.wrote(step);
+        cursorReporter.written(step, acknowledged);
     }
 }

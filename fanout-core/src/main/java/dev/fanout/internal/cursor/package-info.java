@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** From the log to the projections. Begin with {@code CursorWorker}. */
+/** Runs the delivery loop of one partition of a child. */
 @NullMarked
 package dev.fanout.internal.cursor;
 

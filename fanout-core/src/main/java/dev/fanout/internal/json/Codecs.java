@@ -5,7 +5,6 @@ import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import dev.fanout.StartRefusedException;
 import java.util.ArrayList;
-import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,7 +22,7 @@ public final class Codecs {
     private Codecs() {}
 
     /** Exercises the parts of Jackson that read annotations. */
-    record Probe(int number, TimeUnit constant, Map<String, List<Date>> dates) {}
+    record Probe(int number, TimeUnit constant, Map<String, List<Integer>> nested) {}
 
     /**
      * Returns the default codec: Jackson 3 if it works, otherwise Jackson 2. Both versions share {@code

@@ -149,8 +149,8 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     @Override
     public void check(String json) {
         // a string's length is judged where it is asked for
-        boolean plain =
-                json.length() <= strict.streamReadConstraints().getMaxStringLength() && Storable.allTextFits(json);
+        boolean plain = json.length() <= strict.streamReadConstraints().getMaxStringLength()
+                && JsonbValidator.allTextFits(json);
         try (JsonParser parser = strict.createParser(json)) {
             int roots = 0;
             int depth = 0;
@@ -173,8 +173,8 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
 
     private void check(JsonToken token, JsonParser parser, boolean plain) throws IOException {
         String refusal = switch (token) {
-            case VALUE_STRING, FIELD_NAME -> plain ? null : Storable.refusalOfText(parser.getText());
-            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> Storable.refusalOfNumber(parser.getText(), digits());
+            case VALUE_STRING, FIELD_NAME -> plain ? null : JsonbValidator.refusalOfText(parser.getText());
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> JsonbValidator.refusalOfNumber(parser.getText(), digits());
             default -> null;
         };
         if (refusal != null) {

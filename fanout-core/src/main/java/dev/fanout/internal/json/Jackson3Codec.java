@@ -105,8 +105,8 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     @Override
     public void check(String json) {
         // a string's length is judged where it is asked for
-        boolean plain =
-                json.length() <= strict.streamReadConstraints().getMaxStringLength() && Storable.allTextFits(json);
+        boolean plain = json.length() <= strict.streamReadConstraints().getMaxStringLength()
+                && JsonbValidator.allTextFits(json);
         try (JsonParser parser = strict.createParser(ObjectReadContext.empty(), json)) {
             int roots = 0;
             int depth = 0;
@@ -129,8 +129,8 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     private void check(JsonToken token, JsonParser parser, boolean plain) {
         String refusal = switch (token) {
-            case VALUE_STRING, PROPERTY_NAME -> plain ? null : Storable.refusalOfText(parser.getString());
-            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> Storable.refusalOfNumber(parser.getString(), digits());
+            case VALUE_STRING, PROPERTY_NAME -> plain ? null : JsonbValidator.refusalOfText(parser.getString());
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> JsonbValidator.refusalOfNumber(parser.getString(), digits());
             default -> null;
         };
         if (refusal != null) {

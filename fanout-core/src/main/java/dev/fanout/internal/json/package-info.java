@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Adapters for JSON libraries. Begin with {@code Codecs}. */
+/** Encodes and validates payloads. */
 @NullMarked
 package dev.fanout.internal.json;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How far everything is, and what that means. Start at {@code Monitor}. */
+/** Measures and classifies lag. */
 @NullMarked
 package dev.fanout.internal.lag;
 

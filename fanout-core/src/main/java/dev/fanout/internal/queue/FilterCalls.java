@@ -2,9 +2,9 @@
 package dev.fanout.internal.queue;
 
 import dev.fanout.Event;
-import dev.fanout.internal.cursor.Watch;
-import dev.fanout.internal.step.Aside;
-import dev.fanout.internal.step.Next;
+import dev.fanout.internal.runtime.AsyncCalls;
+import dev.fanout.internal.runtime.CallWatchdog;
+import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.HashMap;
@@ -33,9 +33,9 @@ final class FilterCalls {
 
     private static final long MIN_GRACE = Duration.ofMillis(10).toNanos();
 
-    private final Lines lines;
+    private final QueueContext queueContext;
     private final DetachedCalls limit;
-    private final LineReports reports;
+    private final InstanceReporter reports;
     private final Platform platform;
     private final long timeout;
 
@@ -47,7 +47,7 @@ final class FilterCalls {
     /** The call that the loop is in. */
     private @Nullable Call current;
 
-    private @Nullable Watch watch;
+    private @Nullable CallWatchdog callWatchdog;
     private boolean deferred;
 
     /** Registering an instance again creates a new {@link Subscriber}, to which earlier results do not apply. */
@@ -75,12 +75,12 @@ final class FilterCalls {
         }
     }
 
-    FilterCalls(Lines lines, LineReports reports, Platform platform) {
-        this.lines = lines;
-        this.limit = lines.subscriptions().detachedCalls();
+    FilterCalls(QueueContext queueContext, InstanceReporter reports, Platform platform) {
+        this.queueContext = queueContext;
+        this.limit = queueContext.subscriptions().detachedCalls();
         this.reports = reports;
         this.platform = platform;
-        this.timeout = Aside.nanos(lines.settings().handlerTimeout());
+        this.timeout = AsyncCalls.nanos(queueContext.settings().handlerTimeout());
     }
 
     /**
@@ -96,7 +96,7 @@ final class FilterCalls {
         }
         CompletableFuture<Boolean> end;
         do {
-            end = Aside.begin(platform, () -> watched(loop));
+            end = AsyncCalls.begin(platform, () -> watched(loop));
         } while (!awaitOrDetach(end));
         try {
             end.join();
@@ -109,8 +109,9 @@ final class FilterCalls {
     }
 
     private boolean watched(Runnable loop) {
-        try (Watch own = Watch.unreported(platform, lines.settings().handlerTimeout())) {
-            watch = own;
+        try (CallWatchdog own =
+                CallWatchdog.unreported(platform, queueContext.settings().handlerTimeout())) {
+            callWatchdog = own;
             loop.run();
             return true;
         }
@@ -169,7 +170,7 @@ final class FilterCalls {
      * @throws Throwable whatever the function threw
      */
     boolean test(Subscriber instance, Predicate<Event> function, Event event) throws Throwable {
-        Watch own = Objects.requireNonNull(watch);
+        CallWatchdog own = Objects.requireNonNull(callWatchdog);
         Key key = new Key(instance, event.id());
         Call call = takeResult(key);
         if (call == null) {
@@ -208,14 +209,15 @@ final class FilterCalls {
     }
 
     /** Reports calls that ignore their interrupt, and returns when to check again for instances that had to wait. */
-    Next poll() {
+    NextStep poll() {
         long now = platform.nanoTime();
-        long interval = lines.settings().reconcileInterval().toNanos();
+        long interval = queueContext.settings().reconcileInterval().toNanos();
         Map<Subscriber, Duration> hanging = new HashMap<>();
         long next;
         synchronized (this) {
             results.keySet()
-                    .removeIf(key -> lines.subscriptions().find(key.instance().no()) != key.instance());
+                    .removeIf(key ->
+                            queueContext.subscriptions().find(key.instance().no()) != key.instance());
             next = deferred ? interval : Long.MAX_VALUE;
             deferred = false;
             for (Call call : running.values()) {
@@ -228,6 +230,6 @@ final class FilterCalls {
             }
         }
         hanging.forEach(reports::hangs);
-        return new Next(next, false);
+        return new NextStep(next, false);
     }
 }

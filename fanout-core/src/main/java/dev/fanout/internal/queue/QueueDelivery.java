@@ -5,18 +5,18 @@ import dev.fanout.CodecException;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.State;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.cursor.Answers;
-import dev.fanout.internal.cursor.Delivery;
-import dev.fanout.internal.cursor.Ledger;
-import dev.fanout.internal.cursor.Pace;
-import dev.fanout.internal.cursor.Passing;
-import dev.fanout.internal.cursor.SlabPlan;
-import dev.fanout.internal.cursor.SlabPlan.Due;
-import dev.fanout.internal.cursor.Slabs;
-import dev.fanout.internal.cursor.Sources;
-import dev.fanout.internal.cursor.Steps;
-import dev.fanout.internal.step.Backoff;
-import dev.fanout.internal.step.Next;
+import dev.fanout.internal.delivery.Checkpointer;
+import dev.fanout.internal.delivery.CursorState;
+import dev.fanout.internal.delivery.Delivery;
+import dev.fanout.internal.delivery.DeliveryResult;
+import dev.fanout.internal.delivery.SlabPlan;
+import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.SlabSizer;
+import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.LogCache;
+import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.LogRecord;
@@ -57,18 +57,18 @@ final class QueueDelivery<T> implements Delivery<T> {
 
     private static final int FIRST_SLAB = 512;
 
-    private final Lines lines;
+    private final QueueContext queueContext;
     private final Subscriptions subscriptions;
-    private final Passing passing;
-    private final Ledger<T> ledger;
-    private final Sources<T> sources;
+    private final ChildFilter childFilter;
+    private final CursorState<T> cursorState;
+    private final CursorStores<T> cursorStores;
     private final Queues queues;
     private final Platform platform;
-    private final Stragglers stragglers;
-    private final Troubles troubles;
-    private final Room room;
-    private final Pace pace;
-    private final LineReports reports;
+    private final LaggingInstances laggingInstances;
+    private final FilterRetries filterRetries;
+    private final DepthQuota depthQuota;
+    private final SlabSizer slabSizer;
+    private final InstanceReporter reports;
     private final FilterCalls calls;
     private int memory = -1;
 
@@ -78,78 +78,90 @@ final class QueueDelivery<T> implements Delivery<T> {
     /**
      * Makes the delivery of a queue's partition.
      *
-     * @param lines what it shares with the queue's other partitions
-     * @param passing the queue's own filter: shown by others to what the cursor delivers, and here to what instances catch up with
-     * @param ledger where the cursor stands
-     * @param sources where instances, log and lines are kept
+     * @param queueContext what it shares with the queue's other partitions
+     * @param childFilter the queue's own filter: shown by others to what the cursor delivers, and here to what instances catch up with
+     * @param cursorState where the cursor stands
+     * @param cursorStores where instances, log and lines are kept
      * @param platform the clock
      */
-    QueueDelivery(Lines lines, Passing passing, Ledger<T> ledger, Sources<T> sources, Platform platform) {
-        this.lines = lines;
-        this.subscriptions = lines.subscriptions();
-        this.passing = passing;
-        this.ledger = ledger;
-        this.sources = sources;
-        this.queues = sources.queues();
+    QueueDelivery(
+            QueueContext queueContext,
+            ChildFilter childFilter,
+            CursorState<T> cursorState,
+            CursorStores<T> cursorStores,
+            Platform platform) {
+        this.queueContext = queueContext;
+        this.subscriptions = queueContext.subscriptions();
+        this.childFilter = childFilter;
+        this.cursorState = cursorState;
+        this.cursorStores = cursorStores;
+        this.queues = cursorStores.queues();
         this.platform = platform;
         Backoff backoff = new Backoff(
-                platform, lines.settings().retryBackoff(), lines.settings().retryBackoffCap());
-        this.stragglers = new Stragglers(lines.settings(), backoff);
-        this.troubles = new Troubles(lines, ledger.partition(), queues.blocks(), backoff, platform);
-        this.pace = new Pace(lines.budget(), FIRST_SLAB);
-        this.room = new Room(queues, lines.partitions());
-        this.reports =
-                new LineReports(lines.attachment().child(), ledger.partition(), lines.listener(), lines.warnings());
-        this.calls = new FilterCalls(lines, reports, platform);
+                platform,
+                queueContext.settings().retryBackoff(),
+                queueContext.settings().retryBackoffCap());
+        this.laggingInstances = new LaggingInstances(queueContext.settings(), backoff);
+        this.filterRetries =
+                new FilterRetries(queueContext, cursorState.partition(), queues.blocks(), backoff, platform);
+        this.slabSizer = new SlabSizer(queueContext.memoryBudget(), FIRST_SLAB);
+        this.depthQuota = new DepthQuota(queues, queueContext.partitions());
+        this.reports = new InstanceReporter(
+                queueContext.attachment().child(),
+                cursorState.partition(),
+                queueContext.listener(),
+                queueContext.warnings());
+        this.calls = new FilterCalls(queueContext, reports, platform);
     }
 
     /** MUST come after the events were read: who registered before they were published is then among the instances. */
     private boolean refresh() {
         // first, so that what is read below is no older than the cursor, whose next step is refused if a crash undid
         // any of it
-        ledger.at();
+        cursorState.at();
         subscriptions.refresh();
-        if (memory != ledger.memory()) {
-            horizon = Math.min(horizon, queues.horizon(lines.attachment(), ledger.partition()));
-            memory = ledger.memory();
-            stragglers.forget();
-            troubles.forget();
-            room.clear();
+        if (memory != cursorState.memory()) {
+            horizon = Math.min(horizon, queues.horizon(queueContext.attachment(), cursorState.partition()));
+            memory = cursorState.memory();
+            laggingInstances.forget();
+            filterRetries.forget();
+            depthQuota.clear();
         }
-        stragglers.read(subscriptions.newest(), () -> queues.behind(lines.attachment(), ledger.partition()));
-        troubles.read();
+        laggingInstances.read(
+                subscriptions.newest(), () -> queues.behind(queueContext.attachment(), cursorState.partition()));
+        filterRetries.read();
         if (subscriptions.strange().isEmpty()) {
             return true;
         }
-        lines.strange().run();
+        queueContext.strange().run();
         return false;
     }
 
     @Override
-    public List<Handed> hand(SlabPlan plan, List<Due> events, Steps steps) {
+    public List<Handed> hand(SlabPlan plan, List<Due> events, Checkpointer checkpointer) {
         if (!refresh()) {
-            Outcome later = Outcome.retry(lines.settings().reconcileInterval());
-            return List.of(new Handed(events, new Answers(List.of(later), false)));
+            Outcome later = Outcome.retry(queueContext.settings().reconcileInterval());
+            return List.of(new Handed(events, new DeliveryResult(List.of(later), false)));
         }
-        Filling filling = new Filling(Passing.ALL, troubles, room, calls, platform);
-        List<Outcome> outcomes = fanOut(events.stream().map(Due::record).toList(), filling);
-        Answers answers = new Answers(outcomes, false);
+        EnqueuePlan enqueuePlan = new EnqueuePlan(ChildFilter.ALL, filterRetries, depthQuota, calls, platform);
+        List<Outcome> outcomes = fanOut(events.stream().map(Due::record).toList(), enqueuePlan);
+        DeliveryResult deliveryResult = new DeliveryResult(outcomes, false);
         plan.settle(events, outcomes);
-        if (answers.acknowledged() > 0) {
-            steps.prepare();
-            write(steps, filling);
+        if (deliveryResult.acknowledged() > 0) {
+            checkpointer.prepare();
+            write(checkpointer, enqueuePlan);
         }
-        return List.of(new Handed(events.subList(0, outcomes.size()), answers));
+        return List.of(new Handed(events.subList(0, outcomes.size()), deliveryResult));
     }
 
-    private List<Outcome> fanOut(List<LogRecord> records, Filling filling) {
-        long cursor = ledger.at().position();
-        filling.requeuedBelow(cursor);
+    private List<Outcome> fanOut(List<LogRecord> records, EnqueuePlan enqueuePlan) {
+        long cursor = cursorState.at().position();
+        enqueuePlan.requeuedBelow(cursor);
         try {
-            filling.offerAll(records, record -> candidatesAtCursor(record, cursor));
-            return Collections.nCopies(filling.offered(), Outcome.applied());
+            enqueuePlan.offerAll(records, record -> candidatesAtCursor(record, cursor));
+            return Collections.nCopies(enqueuePlan.offered(), Outcome.applied());
         } catch (CodecException unreadable) {
-            List<Outcome> outcomes = new ArrayList<>(Collections.nCopies(filling.offered(), Outcome.applied()));
+            List<Outcome> outcomes = new ArrayList<>(Collections.nCopies(enqueuePlan.offered(), Outcome.applied()));
             outcomes.add(Outcome.failed(unreadable));
             return outcomes;
         }
@@ -158,78 +170,78 @@ final class QueueDelivery<T> implements Delivery<T> {
     private Collection<Subscriber> candidatesAtCursor(LogRecord record, long cursor) {
         horizon = Math.max(horizon, record.position() + 1);
         return subscriptions.wanting(record.event()).stream()
-                .filter(one -> stragglers.isWith(one, record.position(), cursor))
+                .filter(one -> laggingInstances.isWith(one, record.position(), cursor))
                 .toList();
     }
 
-    private void write(Steps steps, Filling filling) {
-        List<Item> last = allButLast(filling.items());
-        Advance moving = steps.next();
-        Advance step = moving.enqueueing(
-                new Enqueued(last, filling.fallenBy(moving.to().position()), Set.of(), filling.blocks(), Map.of()));
-        ledger.writeOnly(step);
-        steps.written(step);
-        written(step, filling);
+    private void write(Checkpointer checkpointer, EnqueuePlan enqueuePlan) {
+        List<Item> last = allButLast(enqueuePlan.items());
+        Advance moving = checkpointer.next();
+        Advance step = moving.enqueueing(new Enqueued(
+                last, enqueuePlan.fallenBy(moving.to().position()), Set.of(), enqueuePlan.blocks(), Map.of()));
+        cursorState.writeOnly(step);
+        checkpointer.written(step);
+        written(step, enqueuePlan);
     }
 
     /** An event that very many instances want is put into their lines in several steps, of which the last moves the cursor. */
     private List<Item> allButLast(List<Item> items) {
         int from = 0;
-        for (; items.size() - from > 2 * Filling.MOST; from += Filling.MOST) {
-            Enqueued some = new Enqueued(items.subList(from, from + Filling.MOST), List.of(), Set.of());
-            ledger.write(ledger.standing().enqueueing(some));
+        for (; items.size() - from > 2 * EnqueuePlan.MOST; from += EnqueuePlan.MOST) {
+            Enqueued some = new Enqueued(items.subList(from, from + EnqueuePlan.MOST), List.of(), Set.of());
+            cursorState.write(cursorState.standing().enqueueing(some));
         }
         return items.subList(from, items.size());
     }
 
-    private void written(Advance step, Filling filling) {
-        stragglers.written(step.enqueued(), platform.nanoTime());
-        troubles.written(step.enqueued().blocks());
-        reports.fell(filling, subscriptions);
+    private void written(Advance step, EnqueuePlan enqueuePlan) {
+        laggingInstances.written(step.enqueued(), platform.nanoTime());
+        filterRetries.written(step.enqueued().blocks());
+        reports.fell(enqueuePlan, subscriptions);
         reports.lost(step.enqueued().lost(), subscriptions);
     }
 
     @Override
-    public Next aside() {
+    public NextStep aside() {
         if (!refresh()) {
-            return Next.after(lines.settings().reconcileInterval());
+            return NextStep.after(queueContext.settings().reconcileInterval());
         }
         return catchUp().orSooner(retry()).orSooner(calls.poll());
     }
 
-    private Next retry() {
-        Filling filling = new Filling(passing, troubles, room, calls, platform);
-        Next next = troubles.retry(filling);
-        writeAside(new Enqueued(filling.items(), List.of(), Set.of(), filling.blocks(), Map.of()), filling);
-        return next;
+    private NextStep retry() {
+        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetries, depthQuota, calls, platform);
+        NextStep nextStep = filterRetries.retry(enqueuePlan);
+        writeAside(new Enqueued(enqueuePlan.items(), List.of(), Set.of(), enqueuePlan.blocks(), Map.of()), enqueuePlan);
+        return nextStep;
     }
 
-    private void writeAside(Enqueued enqueued, Filling filling) {
+    private void writeAside(Enqueued enqueued, EnqueuePlan enqueuePlan) {
         if (!enqueued.isEmpty()) {
-            Advance step = ledger.standing().enqueueing(enqueued);
-            ledger.write(step);
-            written(step, filling);
+            Advance step = cursorState.standing().enqueueing(enqueued);
+            cursorState.write(step);
+            written(step, enqueuePlan);
         }
     }
 
-    private Next catchUp() {
+    private NextStep catchUp() {
         long now = platform.nanoTime();
-        long cursor = ledger.at().position();
-        Map<Long, Behind> due = stragglers.due(subscriptions, room, cursor, now).stream()
+        long cursor = cursorState.at().position();
+        Map<Long, Behind> due = laggingInstances.due(subscriptions, depthQuota, cursor, now).stream()
                 .filter(one -> one.position() < cursor || cursor >= horizon || one.state() != State.CATCHING_UP)
                 .filter(this::canProceed)
                 .collect(Collectors.toMap(Behind::instance, one -> one));
-        Set<Long> gone = stragglers.gone(subscriptions);
+        Set<Long> gone = laggingInstances.gone(subscriptions);
         if (due.isEmpty() && gone.isEmpty()) {
-            return stragglers.next(cursor, now, this::canProceed);
+            return laggingInstances.nextStep(cursor, now, this::canProceed);
         }
         try {
-            pace.took(catchUp(due, gone, cursor), platform.nanoTime() - now);
+            slabSizer.took(catchUp(due, gone, cursor), platform.nanoTime() - now);
         } catch (StoreUnavailableException | UnreadableException maybeTooMuch) {
-            pace.slower();
+            slabSizer.slower();
             throw maybeTooMuch;
         }
-        return Next.NOW;
+        return NextStep.NOW;
     }
 
     private boolean canProceed(Behind behind) {
@@ -240,28 +252,29 @@ final class QueueDelivery<T> implements Delivery<T> {
     /** Takes those that are furthest back through the next slab, and all others along whose positions are in it. Returns how many records far. */
     private int catchUp(Map<Long, Behind> due, Set<Long> gone, long cursor) {
         long from = due.values().stream().mapToLong(Behind::position).min().orElse(cursor);
-        List<LogRecord> slab = from == cursor ? List.of() : Slabs.dense(read(from));
+        List<LogRecord> slab = from == cursor ? List.of() : LogCache.dense(read(from));
         long end = slab.isEmpty()
                 ? cursor
                 : Math.min(cursor, slab.get(slab.size() - 1).position() + 1);
-        Filling filling = new Filling(passing, troubles, room, calls, platform);
+        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetries, depthQuota, calls, platform);
         Map<Long, Gate> gates =
-                ledger.gates(slab.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
+                cursorState.gates(slab.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
         List<LogRecord> records =
                 slab.stream().filter(record -> record.position() < cursor).toList();
-        filling.offerAll(records, record -> isParked(record, gates) ? List.of() : candidatesBehind(record, due));
-        if (filling.offered() < records.size()) {
-            end = records.get(filling.offered()).position();
+        enqueuePlan.offerAll(records, record -> isParked(record, gates) ? List.of() : candidatesBehind(record, due));
+        if (enqueuePlan.offered() < records.size()) {
+            end = records.get(enqueuePlan.offered()).position();
         }
         long first = slab.isEmpty() ? end : Math.min(end, slab.get(0).position());
-        writeAside(moved(due, gone, filling, first, end), filling);
+        writeAside(moved(due, gone, enqueuePlan, first, end), enqueuePlan);
         return (int) (end - first);
     }
 
     private List<LogRecord> read(long from) {
-        StreamPartition partition = new StreamPartition(lines.attachment().stream(), ledger.partition());
-        return sources.log()
-                .read(partition, from, pace.records(), pace.bytes(), Duration.ZERO)
+        StreamPartition partition = new StreamPartition(queueContext.attachment().stream(), cursorState.partition());
+        return cursorStores
+                .log()
+                .read(partition, from, slabSizer.records(), slabSizer.bytes(), Duration.ZERO)
                 .records();
     }
 
@@ -280,9 +293,9 @@ final class QueueDelivery<T> implements Delivery<T> {
                 .toList();
     }
 
-    private Enqueued moved(Map<Long, Behind> due, Set<Long> gone, Filling filling, long first, long end) {
-        long cursor = ledger.at().position();
-        Map<Long, Behind> behind = new HashMap<>(filling.fallen());
+    private Enqueued moved(Map<Long, Behind> due, Set<Long> gone, EnqueuePlan enqueuePlan, long first, long end) {
+        long cursor = cursorState.at().position();
+        Map<Long, Behind> behind = new HashMap<>(enqueuePlan.fallen());
         Set<Long> joined = new HashSet<>(gone);
         for (Behind one : due.values()) {
             if (behind.containsKey(one.instance()) || one.position() > end) {
@@ -291,16 +304,16 @@ final class QueueDelivery<T> implements Delivery<T> {
             if (end == cursor && cursor >= horizon) {
                 joined.add(one.instance());
             } else {
-                behind.put(one.instance(), Stragglers.at(one, end, subscriptions));
+                behind.put(one.instance(), LaggingInstances.at(one, end, subscriptions));
             }
         }
         return new Enqueued(
-                filling.items(),
+                enqueuePlan.items(),
                 behind.values().stream()
                         .sorted(Comparator.comparingLong(Behind::instance))
                         .toList(),
                 joined,
-                filling.blocks(),
+                enqueuePlan.blocks(),
                 due.values().stream()
                         .filter(one -> one.position() < first)
                         .collect(Collectors.toMap(Behind::instance, one -> first - one.position())));

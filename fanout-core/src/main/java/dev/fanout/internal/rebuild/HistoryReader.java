@@ -44,7 +44,7 @@ final class HistoryReader implements Log {
     private final int partition;
     private final int stream;
     private final Predicate<EntityRef> own;
-    private final Undelivered undelivered;
+    private final BackfillCutoff backfillCutoff;
 
     /** Entities whose events are not read yet, or not all of those of the first. */
     private final Deque<Numbered> entities = new ArrayDeque<>();
@@ -68,7 +68,7 @@ final class HistoryReader implements Log {
      * @param partition which partition is filled
      * @param stream the stream that events must have been appended to
      * @param own tells which entities are the partition's
-     * @param undelivered what is left to the child's cursor
+     * @param backfillCutoff what is left to the child's cursor
      */
     HistoryReader(
             History history,
@@ -76,13 +76,13 @@ final class HistoryReader implements Log {
             int partition,
             int stream,
             Predicate<EntityRef> own,
-            Undelivered undelivered) {
+            BackfillCutoff backfillCutoff) {
         this.history = history;
         this.rebuild = rebuild;
         this.partition = partition;
         this.stream = stream;
         this.own = own;
-        this.undelivered = undelivered;
+        this.backfillCutoff = backfillCutoff;
     }
 
     /**
@@ -94,7 +94,7 @@ final class HistoryReader implements Log {
     long restart(long cursor) {
         place = history.place(rebuild, partition);
         unstored = false;
-        undelivered.begin(cursor);
+        backfillCutoff.begin(cursor);
         boolean whole = place.version() == ALL;
         namesUpTo = whole ? place.entity() : place.entity() - 1;
         after = whole ? 0 : place.version();
@@ -169,8 +169,10 @@ final class HistoryReader implements Log {
         List<Numbered> some = enoughFor(limit);
         List<Long> numbers = some.stream().map(Numbered::no).toList();
         Page read = history.read(numbers, after, stream, limit, bytes);
-        undelivered.look(numbers);
-        turn(read.records().stream().filter(record -> !undelivered.has(record)).toList());
+        backfillCutoff.look(numbers);
+        turn(read.records().stream()
+                .filter(record -> !backfillCutoff.has(record))
+                .toList());
         long last = read.more() ? read.entity() : some.get(some.size() - 1).no();
         boolean goesOn = read.more() && !isLeftToCursor(last, read);
         long unread = read.more() && !goesOn ? unread(some, read) : 0;
@@ -184,7 +186,7 @@ final class HistoryReader implements Log {
      * and retention removes records: a later event would be taken from the history, and the gate would drop the one that was left.
      */
     private boolean isLeftToCursor(long entity, Page read) {
-        return read.records().stream().anyMatch(record -> record.entityNo() == entity && undelivered.has(record));
+        return read.records().stream().anyMatch(record -> record.entityNo() == entity && backfillCutoff.has(record));
     }
 
     /** How many events the entity that a page ends with has behind it. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Filling derived stores from the history; begin with {@link dev.fanout.internal.rebuild.FillingWorker}. */
+/** Replays the history into a projection. */
 @NullMarked
 package dev.fanout.internal.rebuild;
 

@@ -5,11 +5,11 @@ import dev.fanout.FanoutException;
 import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.Settings;
-import dev.fanout.internal.cursor.Slabs;
-import dev.fanout.internal.node.Ownership;
-import dev.fanout.internal.step.Next;
-import dev.fanout.internal.step.SafeLogger;
-import dev.fanout.internal.step.Worker;
+import dev.fanout.internal.log.LogCache;
+import dev.fanout.internal.runtime.LeaseGuard;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Lease;
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * entity's lock is held when an id is drawn), so the log's order per entity is version order.
  *
  * <p>What the relay keeps in memory only saves work, and all of it can be read again: how far it is ({@link
- * FrontierTracker}), where each partition ends (the tails), whether it may sleep ({@link Wakefulness}). Its commits do not
+ * FrontierTracker}), where each partition ends (the tails), whether it may sleep ({@link PollScheduler}). Its commits do not
  * wait for the disk, so a crashed server may have forgotten some that memory still knows. The store compares the log's
  * tails with the remembered ones in each publication and refuses, and the relay reads everything again.
  *
@@ -63,11 +63,11 @@ public final class RelayWorker implements Worker {
     private final int lane;
     private final Outbox outbox;
     private final Wakes wakes;
-    private final Slabs slabs;
+    private final LogCache logCache;
     private final Settings settings;
     private final Platform platform;
     private final FanoutListener listener;
-    private final Ownership ownership;
+    private final LeaseGuard leaseGuard;
     private final BooleanSupplier othersListen;
 
     private final AtomicReference<@Nullable WakeSource> woken = new AtomicReference<>();
@@ -81,7 +81,7 @@ public final class RelayWorker implements Worker {
     /** All that can be read again. */
     private static final class Memory {
         private final FrontierTracker frontier;
-        private final Wakefulness wakefulness;
+        private final PollScheduler pollScheduler;
         private final Map<StreamPartition, Long> tails = new HashMap<>();
         private long lastLook;
         /** Before this, no look goes through the whole outbox again. */
@@ -91,9 +91,9 @@ public final class RelayWorker implements Worker {
         private boolean unkept;
         private long lastRows;
 
-        Memory(FrontierTracker frontier, Wakefulness wakefulness, long lastLook) {
+        Memory(FrontierTracker frontier, PollScheduler pollScheduler, long lastLook) {
             this.frontier = frontier;
-            this.wakefulness = wakefulness;
+            this.pollScheduler = pollScheduler;
             this.lastLook = lastLook;
             this.fullFrom = lastLook;
         }
@@ -106,11 +106,11 @@ public final class RelayWorker implements Worker {
      * @param lane the lane
      * @param outbox where rows come from
      * @param wakes how it hears of them
-     * @param slabs where this node's cursors find what was just published
+     * @param logCache where this node's cursors find what was just published
      * @param settings the numbers
      * @param platform the clock
      * @param listener who hears of it
-     * @param ownership whether the lease may still be used
+     * @param leaseGuard whether the lease may still be used
      * @param othersListen whether other nodes may wait for records
      */
     public RelayWorker(
@@ -118,21 +118,21 @@ public final class RelayWorker implements Worker {
             int lane,
             Outbox outbox,
             Wakes wakes,
-            Slabs slabs,
+            LogCache logCache,
             Settings settings,
             Platform platform,
             FanoutListener listener,
-            Ownership ownership,
+            LeaseGuard leaseGuard,
             BooleanSupplier othersListen) {
         this.lease = lease;
         this.lane = lane;
         this.outbox = outbox;
         this.wakes = wakes;
-        this.slabs = slabs;
+        this.logCache = logCache;
         this.settings = settings;
         this.platform = platform;
         this.listener = listener;
-        this.ownership = ownership;
+        this.leaseGuard = leaseGuard;
         this.othersListen = othersListen;
         this.hintedUntil = new AtomicLong(platform.nanoTime());
     }
@@ -159,27 +159,27 @@ public final class RelayWorker implements Worker {
      * @return how long until a step is worth while; empty if one is coming
      */
     public Optional<Duration> hinted() {
-        hintedUntil.set(platform.nanoTime() + Wakefulness.HINT_LASTS.toNanos());
-        return busy || hintPending.getAndSet(true) ? Optional.empty() : Optional.of(Wakefulness.HINT_POLL);
+        hintedUntil.set(platform.nanoTime() + PollScheduler.HINT_LASTS.toNanos());
+        return busy || hintPending.getAndSet(true) ? Optional.empty() : Optional.of(PollScheduler.HINT_POLL);
     }
 
     @Override
-    public Next step() {
+    public NextStep step() {
         hintPending.set(false);
-        if (!ownership.holds(lease)) {
-            return Next.idleFor(settings.reconcileInterval());
+        if (!leaseGuard.holds(lease)) {
+            return NextStep.idleFor(settings.reconcileInterval());
         }
         try {
             return look(memory());
         } catch (FencedException stale) {
             listener.fenced(lease.resource());
-            ownership.lost(lease);
-            return Next.ON_SIGNAL;
+            leaseGuard.lost(lease);
+            return NextStep.ON_SIGNAL;
         } catch (ForgottenException forgotten) {
             listener.reloaded(lease.resource());
             memory = null;
-            slabs.clear();
-            return Next.NOW;
+            logCache.clear();
+            return NextStep.NOW;
         } catch (UnreadableException | OutOfMemoryError tooMuch) {
             return withoutEvents(tooMuch);
         } catch (RuntimeException failure) {
@@ -195,17 +195,17 @@ public final class RelayWorker implements Worker {
      * Publishes next without reading any event back: what can't be read is the business of the cursors that meet it, and
      * must not stop the lane. Whether the failed look published anything is not known, so the cursors look for themselves.
      */
-    private Next withoutEvents(Throwable tooMuch) {
+    private NextStep withoutEvents(Throwable tooMuch) {
         memory = null;
-        slabs.clear();
-        slabs.allGrown();
+        logCache.clear();
+        logCache.allGrown();
         if (bare) {
             busy = false;
             throw new FanoutException("lane " + lane + " can't be published, although no event was asked for", tooMuch);
         }
         bare = true;
         LOG.warn("lane={} events can't be read back, publishing goes on without reading them", lane, tooMuch);
-        return Next.NOW;
+        return NextStep.NOW;
     }
 
     private Memory memory() {
@@ -213,13 +213,13 @@ public final class RelayWorker implements Worker {
             long now = platform.nanoTime();
             memory = new Memory(
                     new FrontierTracker(outbox.frontier(lane)),
-                    new Wakefulness(settings, wakes, lane, now),
+                    new PollScheduler(settings, wakes, lane, now),
                     now - settings.pollInterval().toNanos());
         }
         return memory;
     }
 
-    private Next look(Memory known) {
+    private NextStep look(Memory known) {
         long begun = platform.nanoTime();
         WakeSource told = woken.getAndSet(null);
         WakeSource source = told != null ? told : unbidden(known, begun);
@@ -250,11 +250,11 @@ public final class RelayWorker implements Worker {
         } else if (begun - known.lastRows >= QUIET.toNanos()) {
             keep(known);
         }
-        Next next = rows == 0
-                ? known.wakefulness.afterNone(look, platform.nanoTime(), isHinted())
-                : known.wakefulness.afterRows(rows, full, platform.nanoTime());
-        busy = known.wakefulness.isBusy();
-        return next;
+        NextStep nextStep = rows == 0
+                ? known.pollScheduler.afterNone(look, platform.nanoTime(), isHinted())
+                : known.pollScheduler.afterRows(rows, full, platform.nanoTime());
+        busy = known.pollScheduler.isBusy();
+        return nextStep;
     }
 
     /** A publication stores the frontier of before. What it leaves is stored once nothing more comes for a moment. */
@@ -268,7 +268,7 @@ public final class RelayWorker implements Worker {
     /** Leaves the next leader what this one knows. After the last step, and before the lease is given back. */
     public void leave() {
         Memory known = memory;
-        if (known == null || !ownership.holds(lease)) {
+        if (known == null || !leaseGuard.holds(lease)) {
             return;
         }
         try {
@@ -283,7 +283,7 @@ public final class RelayWorker implements Worker {
     private void afterFailure() {
         if (bare) {
             bare = false;
-            slabs.allGrown();
+            logCache.allGrown();
         }
     }
 
@@ -305,7 +305,7 @@ public final class RelayWorker implements Worker {
                 expected,
                 settings.slabRecords(),
                 settings.slabBytes(),
-                !bare && slabs.isWanted(known.tails),
+                !bare && logCache.isWanted(known.tails),
                 known.tails,
                 othersListen.getAsBoolean());
     }
@@ -317,6 +317,6 @@ public final class RelayWorker implements Worker {
             List<LogRecord> of = records.computeIfAbsent(row.at(), at -> new ArrayList<>());
             row.record().ifPresent(of::add);
         }
-        records.forEach((at, fresher) -> slabs.published(at, known.tails.getOrDefault(at, 0L), fresher));
+        records.forEach((at, fresher) -> logCache.published(at, known.tails.getOrDefault(at, 0L), fresher));
     }
 }

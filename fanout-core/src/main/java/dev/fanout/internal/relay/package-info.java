@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** From the outbox to the log. Begin with {@code RelayWorker}. */
+/** Moves events from the outbox to the log. */
 @NullMarked
 package dev.fanout.internal.relay;
 

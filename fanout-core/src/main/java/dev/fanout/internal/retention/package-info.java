@@ -1,4 +1,5 @@
-/** The removal of old records. Start at {@code Janitor}. */
+// SPDX-License-Identifier: Apache-2.0
+/** Removes expired log records. */
 @NullMarked
 package dev.fanout.internal.retention;
 

@@ -2,7 +2,7 @@
 package dev.fanout.postgres.rollup;
 
 import dev.fanout.EntityRef;
-import dev.fanout.postgres.internal.Statements;
+import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.rollup.Changes.Difference;
 import dev.fanout.postgres.rollup.Changes.Group;
 import dev.fanout.postgres.rollup.Contribution.Member;
@@ -33,7 +33,7 @@ final class RollupTables {
     /** Reads the shares of entities, of those that have one. */
     Map<EntityRef, Share> held(Collection<EntityRef> some, Connection tx) throws SQLException {
         List<EntityRef> entities = List.copyOf(some);
-        try (PreparedStatement read = prepare(tx, "read-members")) {
+        try (PreparedStatement read = prepare(tx, "rollup/read-members")) {
             bind(read, texts(entities, EntityRef::tenant), texts(entities, EntityRef::type), ids(entities), rollup);
             Map<EntityRef, Share> held = new HashMap<>();
             try (ResultSet rows = query(read)) {
@@ -56,7 +56,8 @@ final class RollupTables {
         List<Share> shares = List.copyOf(changes.shares().values());
         List<Group> groups = List.copyOf(changes.differences().keySet());
         List<Difference> differences = List.copyOf(changes.differences().values());
-        try (PreparedStatement write = prepare(tx, "replace-members", "add-to-parts", "demand-members")) {
+        try (PreparedStatement write =
+                prepare(tx, "rollup/replace-members", "rollup/add-to-parts", "rollup/demand-members")) {
             bind(
                     write,
                     texts(entities, EntityRef::tenant),
@@ -86,7 +87,7 @@ final class RollupTables {
     }
 
     Optional<Total> total(String tenant, String group, Connection tx) throws SQLException {
-        try (PreparedStatement read = prepare(tx, "read-total")) {
+        try (PreparedStatement read = prepare(tx, "rollup/read-total")) {
             bind(read, rollup, tenant, group);
             try (ResultSet row = query(read)) {
                 return row.next()
@@ -98,7 +99,7 @@ final class RollupTables {
     }
 
     void empty(Connection tx) throws SQLException {
-        try (PreparedStatement empty = prepare(tx, "empty-members", "empty-parts")) {
+        try (PreparedStatement empty = prepare(tx, "rollup/empty-members", "rollup/empty-parts")) {
             bind(empty, rollup, rollup);
             empty.execute();
         }
@@ -106,9 +107,9 @@ final class RollupTables {
 
     /** Plans the statements by index, then restores the settings: the application may go on using the transaction. */
     private PreparedStatement prepare(Connection tx, String... names) throws SQLException {
-        List<String> all = new ArrayList<>(List.of("save-planner-settings", "plan-by-index"));
+        List<String> all = new ArrayList<>(List.of("rollup/save-planner-settings", "jdbc/plan-by-index"));
         all.addAll(List.of(names));
-        all.add("restore-planner-settings");
+        all.add("rollup/restore-planner-settings");
         return tx.prepareStatement(statements.chain(all.toArray(String[]::new)));
     }
 

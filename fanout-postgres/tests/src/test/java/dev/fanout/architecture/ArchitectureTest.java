@@ -19,12 +19,16 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.CompositeArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import dev.fanout.Codec;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.internal.json.Codecs;
 import dev.fanout.postgres.PostgresStore;
 import java.time.Clock;
+import java.util.Arrays;
 import java.util.Calendar;
 import java.util.Collections;
 import java.util.Date;
@@ -37,6 +41,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /** What the layout of the house promises (docs/architecture.md), over the main classes of all modules. */
 @AnalyzeClasses(packages = "dev.fanout", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -45,6 +50,15 @@ class ArchitectureTest {
     private static final String[] CORE = {"dev.fanout", "dev.fanout.spi", "dev.fanout.internal.."};
     private static final Set<String> CLOCKS = Set.of("nanoTime", "currentTimeMillis", "now");
     private static final List<String> TIMES = List.of("java.lang.System", "java.time.");
+
+    /** Its static factories are the only other way from the API into the engine. */
+    private static final DescribedPredicate<JavaClass> CODEC = belongToAnyOf(Codec.class);
+
+    @ArchTest
+    static final ArchRule codec_reaches_the_json_package_only = noClasses()
+            .that(CODEC)
+            .should()
+            .dependOnClassesThat(resideInAPackage("dev.fanout.internal..").and(not(belongToAnyOf(Codecs.class))));
 
     @ArchTest
     static final ArchRule core_knows_no_database = noClasses()
@@ -121,7 +135,9 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule the_engine_is_reached_through_the_api_and_the_spi_only = noClasses()
-            .that(not(resideInAnyPackage("dev.fanout.internal..")).and(not(isFanout())))
+            .that(not(resideInAnyPackage("dev.fanout.internal.."))
+                    .and(not(isFanout()))
+                    .and(not(CODEC)))
             .should()
             .dependOnClassesThat()
             .resideInAPackage("dev.fanout.internal..");
@@ -144,7 +160,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule the_nouns_of_the_api_see_nothing_but_each_other = noClasses()
-            .that(resideInAPackage("dev.fanout").and(not(isFanout())))
+            .that(resideInAPackage("dev.fanout").and(not(isFanout())).and(not(CODEC)))
             .should()
             .dependOnClassesThat(resideInAPackage("dev.fanout..").and(not(resideInAPackage("dev.fanout"))));
 
@@ -164,8 +180,44 @@ class ArchitectureTest {
             .dependOnClassesThat(isFanout());
 
     @ArchTest
+    static final ArchRule engine_packages_use_earlier_packages_only = ordered(
+            "dev.fanout.internal",
+            "json",
+            "runtime",
+            "log",
+            "append",
+            "topology",
+            "cluster",
+            "lag",
+            "await",
+            "relay",
+            "retention",
+            "delivery",
+            "lookahead",
+            "cursor",
+            "queue",
+            "consumer",
+            "rebuild",
+            "engine",
+            "admin");
+
+    @ArchTest
+    static final ArchRule store_packages_use_earlier_packages_only = ordered(
+            "dev.fanout.postgres.internal",
+            "jdbc",
+            "topology",
+            "schema",
+            "append",
+            "log",
+            "cursor",
+            "queue",
+            "rebuild",
+            "cluster",
+            "notify");
+
+    @ArchTest
     static final ArchRule packages_form_no_cycle =
-            slices().assignedFrom(new Packages()).should().beFreeOfCycles();
+            slices().assignedFrom(new Packages()).should().beFreeOfCycles().ignoreDependency(Codec.class, Codecs.class);
 
     @ArchTest
     static final ArchRule the_store_is_put_together_in_one_place = noClasses()
@@ -231,5 +283,21 @@ class ArchitectureTest {
     /** Tells calls apart. */
     private interface Call {
         boolean is(String owner, String method);
+    }
+
+    /** Every class below the root lies in a listed package, and uses no package that is listed after its own. */
+    private static ArchRule ordered(String root, String... names) {
+        String[] packages = Stream.of(names).map(name -> root + "." + name).toArray(String[]::new);
+        CompositeArchRule rule = CompositeArchRule.of(
+                classes().that().resideInAPackage(root + "..").should().resideInAnyPackage(packages));
+        for (int i = 1; i < packages.length; i++) {
+            rule = rule.and(noClasses()
+                    .that()
+                    .resideInAPackage(packages[i - 1])
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(Arrays.copyOfRange(packages, i, packages.length)));
+        }
+        return rule;
     }
 }

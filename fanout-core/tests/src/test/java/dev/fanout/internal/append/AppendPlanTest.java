@@ -11,8 +11,8 @@ import dev.fanout.EntityRef;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
-import dev.fanout.internal.TestPlatform;
 import dev.fanout.internal.json.Jackson3Codec;
+import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Result;
@@ -50,7 +50,8 @@ class AppendPlanTest {
         assertThat(routes.of(append).names()).containsExactlyInAnyOrder("assets", "everything");
         assertThat(routes.of(append).routes(append.entity()))
                 .containsExactly(
-                        new Route(0, 11, Partitioner.partition(EntityRef.of("asset", "1"), 4)), new Route(0, 12, 0));
+                        new Route(0, 11, PartitionFunction.partition(EntityRef.of("asset", "1"), 4)),
+                        new Route(0, 12, 0));
     }
 
     @Test

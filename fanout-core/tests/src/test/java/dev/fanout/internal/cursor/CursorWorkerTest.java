@@ -9,16 +9,21 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
-import dev.fanout.internal.TestPlatform;
-import dev.fanout.internal.await.Waits;
+import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.cursor.ListedStore.ListedCursors;
 import dev.fanout.internal.cursor.ListedStore.ListedLog;
-import dev.fanout.internal.lag.Failures;
-import dev.fanout.internal.node.Ownership;
-import dev.fanout.internal.step.Activity;
-import dev.fanout.internal.step.Backoff;
-import dev.fanout.internal.step.Outages;
-import dev.fanout.internal.step.WarningThrottle;
+import dev.fanout.internal.delivery.ChildHealth;
+import dev.fanout.internal.lag.RecentFailures;
+import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.LogCache;
+import dev.fanout.internal.log.MemoryBudget;
+import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.LeaseGuard;
+import dev.fanout.internal.runtime.OutageTracker;
+import dev.fanout.internal.runtime.TestPlatform;
+import dev.fanout.internal.runtime.WarningThrottle;
+import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
@@ -41,7 +46,7 @@ class CursorWorkerTest {
     private final TestPlatform platform = new TestPlatform();
     private final Settings settings =
             Settings.defaults().retryBackoff(Duration.ofSeconds(10)).slabRecords(4);
-    private final Slabs slabs = new Slabs(settings);
+    private final LogCache logCache = new LogCache(settings);
     private final ListedStore store = new ListedStore(platform);
     private final ListedLog log = store.log;
     private final ListedCursors ledger = store.cursors;
@@ -70,7 +75,7 @@ class CursorWorkerTest {
         int reads = log.reads;
 
         for (long position = 0; position < 20; position++) {
-            slabs.published(AT, position + 1, List.of(record(position, 1, position + 1)));
+            logCache.published(AT, position + 1, List.of(record(position, 1, position + 1)));
             platform.settle();
         }
 
@@ -105,7 +110,7 @@ class CursorWorkerTest {
 
         for (int i = 0; i < 40; i++) {
             log.add(1);
-            slabs.allGrown();
+            logCache.allGrown();
             platform.pass(Duration.ofMillis(100));
         }
         assertThat(delivered).hasSize(1);
@@ -132,7 +137,7 @@ class CursorWorkerTest {
         start();
 
         platform.pass(Duration.ofMinutes(4));
-        slabs.allGrown();
+        logCache.allGrown();
         platform.settle();
         assertThat(delivered).hasSize(1);
         answer = Outcome.applied();
@@ -205,7 +210,7 @@ class CursorWorkerTest {
         ledger.stored = new Cursor(1, 1, new Counts(1, 0, 0, 0, 0, 0, 0));
         ledger.gates.put(1L, 1L);
         log.add(1);
-        slabs.allGrown();
+        logCache.allGrown();
         platform.settle();
 
         assertThat(told).contains("reloaded");
@@ -216,10 +221,10 @@ class CursorWorkerTest {
     @Test
     void a_read_that_failed_is_not_taken_for_the_end_of_the_log() {
         start();
-        slabs.published(AT, 0, List.of());
+        logCache.published(AT, 0, List.of());
         log.add(1);
         log.down = true;
-        slabs.allGrown();
+        logCache.allGrown();
         platform.settle();
         log.down = false;
         platform.pass(Duration.ofSeconds(1));
@@ -236,7 +241,7 @@ class CursorWorkerTest {
 
         for (int i = 0; i < 19; i++) {
             log.add(1);
-            slabs.allGrown();
+            logCache.allGrown();
             platform.pass(Duration.ofSeconds(1));
         }
         assertThat(log.reads).isEqualTo(1);
@@ -284,43 +289,44 @@ class CursorWorkerTest {
     }
 
     private CursorWorker<Object> start(Projection projection) {
-        Activity[] activity = new Activity[1];
+        WorkerRunner[] activity = new WorkerRunner[1];
         Listener listener = new Listener();
         CursorWorker<Object> worker = new CursorWorker<>(
                 LEASE,
                 new Attachment(1, "search", "PLAIN", 1, "e", false, delay),
                 AT,
-                new Sources<>(store.log(), store.cursors(), store.parked(), null, null, false),
-                new Drive<>(
+                new CursorStores<>(store.log(), store.cursors(), store.parked(), null, null, false),
+                new ChildRuntime<>(
                         ChildSpec.<Object>named("search").of("assets").projection(projection),
-                        Passing.ALL,
-                        () -> Passing.ALL,
-                        new Health(),
+                        ChildFilter.ALL,
+                        () -> ChildFilter.ALL,
+                        new ChildHealth(),
                         null,
                         null,
                         0),
-                new Surroundings(
-                        slabs,
-                        new Budget(settings),
+                new CursorContext(
+                        logCache,
+                        new MemoryBudget(settings),
                         settings,
                         listener,
                         new Owner(),
-                        new Waits(),
-                        new Failures(new WarningThrottle(platform::nanoTime)),
+                        new WaiterRegistry(),
+                        new RecentFailures(new WarningThrottle(platform::nanoTime)),
                         (child, why) -> {},
                         platform),
                 () -> activity[0].signal());
-        activity[0] = new Activity(
+        activity[0] = new WorkerRunner(
                 platform,
                 worker,
-                new Outages(platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), listener));
-        slabs.add(worker);
+                new OutageTracker(
+                        platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), listener));
+        logCache.add(worker);
         activity[0].signal();
         platform.settle();
         return worker;
     }
 
-    private final class Owner implements Ownership {
+    private final class Owner implements LeaseGuard {
 
         @Override
         public boolean holds(Lease lease) {

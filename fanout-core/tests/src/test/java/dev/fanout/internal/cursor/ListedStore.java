@@ -43,21 +43,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /** As much of a store as one cursor needs: a log, a cursor with gates, and what is set aside. */
-final class ListedStore implements Store<Object> {
+public final class ListedStore implements Store<Object> {
 
-    final ListedLog log;
+    public final ListedLog log;
     final ListedCursors cursors = new ListedCursors();
     private final Platform platform;
 
-    ListedStore(Platform platform) {
+    public ListedStore(Platform platform) {
         this.platform = platform;
         this.log = new ListedLog(platform);
     }
 
     /** Its clock is the platform's, counted from the epoch. */
-    static final class ListedLog implements Log {
+    public static final class ListedLog implements Log {
 
-        final List<LogRecord> records = new ArrayList<>();
+        public final List<LogRecord> records = new ArrayList<>();
         boolean down;
         long unreadable = -1;
         int reads;

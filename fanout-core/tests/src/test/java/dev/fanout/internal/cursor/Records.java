@@ -11,15 +11,15 @@ import java.util.Map;
 import java.util.UUID;
 
 /** Log records for tests: entity {@code n} at a version, at a position. */
-final class Records {
+public final class Records {
 
     private Records() {}
 
-    static LogRecord record(long position, long entity, long version) {
+    public static LogRecord record(long position, long entity, long version) {
         return record(position, entity, version, 100);
     }
 
-    static LogRecord record(long position, long entity, long version, int size) {
+    public static LogRecord record(long position, long entity, long version, int size) {
         Event event = new Event(
                 new UUID(entity, version),
                 EntityRef.of("asset", "a" + entity),

@@ -192,7 +192,7 @@ class CodecTest {
                     .hasMessageContaining("maxNumberLength");
             for (String json : List.of("[[[]]]", "12345", "1e3", "\"1234567\"", "{\"name\":1}")) {
                 narrow.check(json);
-                narrow.decode(Storable.asPrinted(json, 100), Object.class);
+                narrow.decode(JsonbValidator.asPrinted(json, 100), Object.class);
             }
         }
     }
@@ -202,7 +202,7 @@ class CodecTest {
     void what_is_accepted_is_decoded_when_its_numbers_are_written_out(Codec codec) {
         accepted().forEach(accepted -> {
             String json = (String) accepted.get()[1];
-            assertThatCode(() -> codec.decode(Storable.asPrinted(json, 1 << 20), Object.class))
+            assertThatCode(() -> codec.decode(JsonbValidator.asPrinted(json, 1 << 20), Object.class))
                     .as(json)
                     .doesNotThrowAnyException();
         });

@@ -3,7 +3,7 @@ package dev.fanout.internal.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.internal.Randomly;
+import dev.fanout.internal.runtime.Randomly;
 import dev.fanout.spi.Frontier;
 import dev.fanout.spi.Frontier.Range;
 import dev.fanout.spi.Outbox.Placed;

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Appends that try the wake lock and notify or keep silent, beside a relay with a real {@link Wakefulness} and no backstop:
+ * Appends that try the wake lock and notify or keep silent, beside a relay with a real {@link PollScheduler} and no backstop:
  * what {@code docs/models/wake.py} is in Python.
  */
 final class WakeWorld implements Interleavings.World, Wakes {
@@ -48,7 +48,7 @@ final class WakeWorld implements Interleavings.World, Wakes {
     private final Phase[] appends;
     private final long[] transactions;
     private final boolean[] published;
-    private final Wakefulness wakefulness;
+    private final PollScheduler pollScheduler;
     private long nextTransaction = 1;
     private long horizon;
     private long drawnBefore;
@@ -68,13 +68,13 @@ final class WakeWorld implements Interleavings.World, Wakes {
         Arrays.fill(this.appends, Phase.START);
         this.transactions = new long[appends];
         this.published = new boolean[appends];
-        this.wakefulness = new Wakefulness(Settings.defaults(), this, 0, 0);
+        this.pollScheduler = new PollScheduler(Settings.defaults(), this, 0, 0);
     }
 
     @Override
     public String key() {
         return Arrays.toString(appends) + Arrays.toString(transactions) + Arrays.toString(published)
-                + wakefulness.state() + nextTransaction + "/" + horizon + "/" + drawnBefore + wanted + held
+                + pollScheduler.state() + nextTransaction + "/" + horizon + "/" + drawnBefore + wanted + held
                 + deadNodeHolds + signal + (now > lastRows) + look + rows;
     }
 
@@ -99,7 +99,7 @@ final class WakeWorld implements Interleavings.World, Wakes {
                 now += LONG.toNanos();
                 decide();
             });
-        } else if (wakefulness.state() != Wakefulness.State.ASLEEP || signal) {
+        } else if (pollScheduler.state() != PollScheduler.State.ASLEEP || signal) {
             moves.add(this::look);
         }
         return moves;
@@ -153,10 +153,10 @@ final class WakeWorld implements Interleavings.World, Wakes {
 
     private void decide() {
         if (rows > 0) {
-            wakefulness.afterRows(rows, false, now);
+            pollScheduler.afterRows(rows, false, now);
             lastRows = now;
         } else {
-            wakefulness.afterNone(look, now, false);
+            pollScheduler.afterNone(look, now, false);
         }
         signal &= broken != Broken.SIGNAL_FORGOTTEN;
         look = null;
@@ -165,7 +165,7 @@ final class WakeWorld implements Interleavings.World, Wakes {
 
     @Override
     public Optional<String> violation() {
-        boolean sleeps = wakefulness.state() == Wakefulness.State.ASLEEP && look == null && !signal;
+        boolean sleeps = pollScheduler.state() == PollScheduler.State.ASLEEP && look == null && !signal;
         for (int i = 0; i < appends.length; i++) {
             if (sleeps && appends[i] == Phase.COMMITTED && !published[i]) {
                 return Optional.of("asleep with a row of append " + i + " committed, and no signal");

@@ -11,7 +11,7 @@ import dev.fanout.Outcome;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
-import dev.fanout.internal.append.Partitioner;
+import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.Layout;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -169,8 +169,8 @@ class BlameTest extends FailingScene {
         Layout.Stream stream = database.connect(time.another()).leases().survey().layout().stream("assets")
                 .orElseThrow();
         return Stream.of("a", "b", "c", "d", "e")
-                .filter(other ->
-                        Partitioner.partition(entity(other), stream) != Partitioner.partition(entity(id), stream))
+                .filter(other -> PartitionFunction.partition(entity(other), stream)
+                        != PartitionFunction.partition(entity(id), stream))
                 .findFirst()
                 .orElseThrow();
     }

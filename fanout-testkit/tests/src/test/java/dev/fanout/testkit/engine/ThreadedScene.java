@@ -57,6 +57,7 @@ abstract class ThreadedScene {
                         .child("search", c -> c.of("assets").projection(search))
                         .settings(Settings.defaults()
                                 .retryBackoff(Duration.ofMillis(5))
+                                .retryBackoffCap(Duration.ofMillis(200))
                                 .reconcileInterval(Duration.ofMillis(100))
                                 .heartbeatInterval(Duration.ofMillis(500))));
     }

@@ -7,7 +7,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.util.Credentials;
 import dev.fanout.Fanout;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.postgres.internal.DirectConnections;
+import dev.fanout.postgres.internal.jdbc.DirectConnections;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;

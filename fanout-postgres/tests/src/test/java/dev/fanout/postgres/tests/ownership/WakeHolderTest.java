@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
-import dev.fanout.postgres.internal.SchemaName;
-import dev.fanout.postgres.internal.WakeNames;
+import dev.fanout.postgres.internal.jdbc.ChannelNames;
+import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -49,7 +49,7 @@ class WakeHolderTest {
         // so that the tables are there, and nobody holds the lock yet
         Engines.append(engine, "x");
         holder = database.connect();
-        WakeNames names = new WakeNames(database.name(), new SchemaName("fanout"));
+        ChannelNames names = new ChannelNames(database.name(), new SchemaName("fanout"));
         try (PreparedStatement lock = holder.prepareStatement("select pg_advisory_lock(?)")) {
             lock.setLong(1, names.key(0));
             lock.execute();

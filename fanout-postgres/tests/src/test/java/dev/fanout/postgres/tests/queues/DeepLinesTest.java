@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
-import dev.fanout.postgres.internal.SchemaName;
-import dev.fanout.postgres.internal.Statements;
+import dev.fanout.postgres.internal.jdbc.SchemaName;
+import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -32,7 +32,7 @@ class DeepLinesTest {
     void a_search_that_goes_on_reads_nothing_of_the_lines_before(TestDatabase database) throws Exception {
         fill(database);
         database.execute("vacuum analyze");
-        String search = new Statements(new SchemaName("fanout")).chain("plan-by-index", "find-lines");
+        String search = new Statements(new SchemaName("fanout")).chain("jdbc/plan-by-index", "queue/find-lines");
         try (Connection connection = database.connect();
                 PreparedStatement page = connection.prepareStatement(search)) {
             connection.setAutoCommit(false);

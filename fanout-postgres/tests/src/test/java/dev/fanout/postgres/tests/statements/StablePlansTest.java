@@ -143,25 +143,25 @@ class StablePlansTest {
     static void assertBatchesUseIndexes(TestDatabase database) throws SQLException {
         SoftAssertions all = new SoftAssertions();
         for (String name : List.of(
-                "remove-records",
-                "prune-delivered",
-                "prune-history",
-                "find-prunable",
-                "sweep-items",
-                "sweep-held",
-                "sweep-delivered",
-                "sweep-instances",
-                "read-log",
-                "read-due-log",
-                "read-versions",
-                "read-requests",
-                "read-depths",
-                "count-depths",
-                "count-parked",
-                "list-holdings",
-                "list-parked",
-                "add-undecided",
-                "block-entities")) {
+                "log/remove-records",
+                "log/prune-delivered",
+                "rebuild/prune-history",
+                "rebuild/find-prunable",
+                "topology/sweep-items",
+                "topology/sweep-held",
+                "topology/sweep-delivered",
+                "topology/sweep-instances",
+                "log/read-log",
+                "log/read-due-log",
+                "rebuild/read-versions",
+                "cursor/read-requests",
+                "queue/read-depths",
+                "queue/count-depths",
+                "cursor/count-parked",
+                "topology/list-holdings",
+                "cursor/list-parked",
+                "cursor/add-undecided",
+                "cursor/block-entities")) {
             all.assertThat(StatementFilesTest.genericPlan(database, name))
                     .as(name)
                     .doesNotContainPattern("(Join Filter|Hash Cond|Merge Cond): .* = ");

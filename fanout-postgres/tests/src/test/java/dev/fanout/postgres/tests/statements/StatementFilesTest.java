@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.postgres.internal.SchemaName;
-import dev.fanout.postgres.internal.Statements;
+import dev.fanout.postgres.internal.jdbc.SchemaName;
+import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.tests.kit.Shop;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -131,7 +131,7 @@ class StatementFilesTest {
             SoftAssertions all = new SoftAssertions();
             for (String name : names()) {
                 // the schema is the script's to make
-                for (String part : name.equals("create-schema") ? List.<String>of() : parts(statements, name)) {
+                for (String part : name.equals("schema/create-schema") ? List.<String>of() : parts(statements, name)) {
                     all.assertThatCode(() -> planOrRollBack(runner, part))
                             .as(name)
                             .doesNotThrowAnyException();
@@ -161,7 +161,7 @@ class StatementFilesTest {
                 .map(name -> dynamicTest(
                         name,
                         () -> assertThat(STATEMENTS.get(name))
-                                .startsWith("/* fanout " + name + " */ ")
+                                .startsWith(tag(name))
                                 .doesNotContain("--")
                                 .doesNotContain("${schema}")
                                 .doesNotEndWith(";")));
@@ -170,7 +170,7 @@ class StatementFilesTest {
     @TestFactory
     Stream<DynamicTest> the_wake_and_the_outbox_id_are_no_calls_but_parts_of_the_statement(TestDatabase database) {
         Shop.on(database.dataSource()).close();
-        return Stream.of("append-one", "append-expected")
+        return Stream.of("append/append-one", "append/append-expected")
                 .map(name -> dynamicTest(name, () -> {
                     String sql = parts(name).get(0);
                     assertThat(genericPlan(database, "explain verbose", sql))
@@ -186,7 +186,12 @@ class StatementFilesTest {
         Shop.on(database.dataSource()).close();
         database.execute("vacuum analyze");
 
-        return Stream.of("enqueue", "claim-lines", "claim-odd-lines", "read-events", "acknowledge-items")
+        return Stream.of(
+                        "cursor/enqueue",
+                        "queue/claim-lines",
+                        "queue/claim-odd-lines",
+                        "queue/read-events",
+                        "queue/acknowledge-items")
                 .map(name -> dynamicTest(
                         name,
                         () -> assertThat(genericPlan(
@@ -215,7 +220,7 @@ class StatementFilesTest {
         try (Connection connection = database.connect();
                 Statement statement = connection.createStatement()) {
             connection.setAutoCommit(false);
-            statement.execute(STATEMENTS.get("plan-by-index"));
+            statement.execute(STATEMENTS.get("jdbc/plan-by-index"));
             statement.execute("prepare planned as " + numbered(sql));
             try (ResultSet plan = statement.executeQuery(explain + " execute planned" + arguments(parameters))) {
                 StringBuilder text = new StringBuilder();
@@ -278,11 +283,12 @@ class StatementFilesTest {
     }
 
     private static List<String> parts(Statements statements, String name) {
-        String sql = statements
-                .get(name)
-                .substring(("/* fanout " + name + " */ ").length())
-                .replace(CHANNEL, "some_channel");
+        String sql = statements.get(name).substring(tag(name).length()).replace(CHANNEL, "some_channel");
         return Stream.of(sql.split(";\\s*\n")).map(String::strip).toList();
+    }
+
+    private static String tag(String name) {
+        return "/* fanout " + name.substring(name.indexOf('/') + 1) + " */ ";
     }
 
     private static List<String> names() throws IOException, URISyntaxException {
@@ -290,19 +296,27 @@ class StatementFilesTest {
     }
 
     private static Map<String, String> texts() throws IOException, URISyntaxException {
-        URL one = Objects.requireNonNull(Statements.class.getResource("/dev/fanout/postgres/sql/append.sql"));
+        URL one = Objects.requireNonNull(Statements.class.getResource("/dev/fanout/postgres/sql/append/append.sql"));
         if (!one.getProtocol().equals("jar")) {
-            return texts(Path.of(one.toURI()).resolveSibling("."));
+            return texts(Path.of(one.toURI()).getParent().getParent());
         }
         try (FileSystem jar = FileSystems.newFileSystem(one.toURI(), Map.of())) {
-            return texts(jar.provider().getPath(URI.create(one.toString())).resolveSibling("."));
+            return texts(jar.provider()
+                    .getPath(URI.create(one.toString()))
+                    .getParent()
+                    .getParent());
         }
     }
 
     private static Map<String, String> texts(Path folder) throws IOException {
-        try (Stream<Path> files = Files.list(folder.normalize())) {
-            return files.collect(Collectors.toMap(
-                    file -> file.getFileName().toString().replaceAll("\\.sql$", ""), StatementFilesTest::read));
+        try (Stream<Path> files = Files.walk(folder)) {
+            return files.filter(Files::isRegularFile)
+                    .collect(Collectors.toMap(
+                            file -> folder.relativize(file)
+                                    .toString()
+                                    .replace('\\', '/')
+                                    .replaceAll("\\.sql$", ""),
+                            StatementFilesTest::read));
         }
     }
 

@@ -8,17 +8,17 @@ import dev.fanout.StreamSpec;
 import dev.fanout.WakeMode;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.SystemPlatform;
-import dev.fanout.postgres.internal.Database;
-import dev.fanout.postgres.internal.DirectConnections;
-import dev.fanout.postgres.internal.Opening;
-import dev.fanout.postgres.internal.PostgresAppends;
-import dev.fanout.postgres.internal.PostgresCursors;
-import dev.fanout.postgres.internal.PostgresLeases;
-import dev.fanout.postgres.internal.PostgresLog;
-import dev.fanout.postgres.internal.PostgresOutbox;
-import dev.fanout.postgres.internal.PostgresWakes;
-import dev.fanout.postgres.internal.SchemaName;
-import dev.fanout.postgres.internal.UntoldTenants;
+import dev.fanout.postgres.internal.append.PostgresAppends;
+import dev.fanout.postgres.internal.cluster.PostgresLeases;
+import dev.fanout.postgres.internal.cursor.PostgresCursors;
+import dev.fanout.postgres.internal.jdbc.DirectConnections;
+import dev.fanout.postgres.internal.jdbc.SchemaName;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.log.PostgresLog;
+import dev.fanout.postgres.internal.log.PostgresOutbox;
+import dev.fanout.postgres.internal.log.TenantNotifyDebouncer;
+import dev.fanout.postgres.internal.notify.PostgresWakes;
+import dev.fanout.postgres.internal.schema.StoreOpener;
 import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Route;
@@ -58,7 +58,7 @@ final class Parts implements AutoCloseable {
         public void check(String json) {}
     };
 
-    final Database database;
+    final StoreContext storeContext;
     final Layout layout;
     final PostgresAppends appends;
     final PostgresOutbox outbox;
@@ -68,21 +68,22 @@ final class Parts implements AutoCloseable {
     final PostgresWakes wakes;
     private final SystemPlatform platform = SystemPlatform.create("parts");
 
-    private Parts(Database database, Layout layout) {
-        this.database = database;
+    private Parts(StoreContext storeContext, Layout layout) {
+        this.storeContext = storeContext;
         this.layout = layout;
-        appends = new PostgresAppends(database);
-        outbox = new PostgresOutbox(database, new UntoldTenants(database, platform));
-        log = new PostgresLog(database);
-        cursors = new PostgresCursors(database, 4);
-        leases = new PostgresLeases(database);
-        wakes = new PostgresWakes(database);
+        appends = new PostgresAppends(storeContext);
+        outbox = new PostgresOutbox(storeContext, new TenantNotifyDebouncer(storeContext, platform));
+        log = new PostgresLog(storeContext);
+        cursors = new PostgresCursors(storeContext, 4);
+        leases = new PostgresLeases(storeContext);
+        wakes = new PostgresWakes(storeContext);
     }
 
     static Parts open(DataSource pool, DataSource direct) {
-        Database database = new Database(new SchemaName("fanout"), pool, DirectConnections.of(pool, direct));
+        StoreContext storeContext =
+                new StoreContext(new SchemaName("fanout"), pool, DirectConnections.of(pool, direct));
         Declaration declaration = declaration(Settings.defaults().wakeMode(WakeMode.ADAPTIVE));
-        return new Parts(database, new Opening(database, MigrationMode.MIGRATE).open(declaration));
+        return new Parts(storeContext, new StoreOpener(storeContext, MigrationMode.MIGRATE).open(declaration));
     }
 
     private static Declaration declaration(Settings settings) {
@@ -95,7 +96,7 @@ final class Parts implements AutoCloseable {
 
     /** Goes on with other numbers. */
     void declare(Settings settings) {
-        database.declare(declaration(settings));
+        storeContext.declare(declaration(settings));
     }
 
     int stream() {

@@ -8,8 +8,8 @@ import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
-import dev.fanout.postgres.internal.SchemaName;
-import dev.fanout.postgres.internal.WakeNames;
+import dev.fanout.postgres.internal.jdbc.ChannelNames;
+import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
@@ -32,11 +32,11 @@ class WaitingElsewhereTest {
     private static final String MARK = "mark";
 
     private final TestDatabase database;
-    private final WakeNames names;
+    private final ChannelNames names;
 
     WaitingElsewhereTest(TestDatabase database) {
         this.database = database;
-        this.names = new WakeNames(database.name(), new SchemaName("fanout"));
+        this.names = new ChannelNames(database.name(), new SchemaName("fanout"));
     }
 
     @Test

@@ -4,7 +4,7 @@ package dev.fanout.postgres.tests.torture;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
-import dev.fanout.internal.append.Partitioner;
+import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.torture.Checker.Child;
 import dev.fanout.postgres.tests.torture.Checker.Promise;
@@ -104,7 +104,7 @@ final class Cast {
     }
 
     private Outcome attempt(String child, int partitions, Event event, Work effect) throws Exception {
-        long no = recorder.begun(child, Partitioner.partition(event.entity(), partitions), event);
+        long no = recorder.begun(child, PartitionFunction.partition(event.entity(), partitions), event);
         int luck = luck();
         failIf(luck == 0);
         holds.pass(Point.BEFORE_THE_EFFECT, no);

@@ -16,25 +16,25 @@ enum BrokenEngine {
 
     OUTCOME_IGNORED(
             "events are acknowledged whatever the projection returned",
-            "dev.fanout.internal.cursor.ForeignDelivery",
-            "group.answers().outcomes()",
+            "dev.fanout.internal.delivery.ExternalDelivery",
+            "group.deliveryResult().outcomes()",
             "group.events().stream().map(event -> Outcome.applied()).toList()"),
 
     CURSOR_PASSES_PENDING(
             "the cursor passes a record that is not settled",
-            "dev.fanout.internal.cursor.SlabPlan",
-            " && fates[settled] != Fate.PENDING",
+            "dev.fanout.internal.delivery.SlabPlan",
+            " && fates[settled] != Disposition.PENDING",
             ""),
 
     GATE_OFF_BY_ONE(
             "the last applied version passes the gate again",
-            "dev.fanout.internal.cursor.SlabPlan",
+            "dev.fanout.internal.delivery.SlabPlan",
             "version <= planned",
             "version < planned"),
 
     PARKED_OVERTAKEN(
             "a later event of a parked entity is delivered",
-            "dev.fanout.internal.cursor.SlabPlan",
+            "dev.fanout.internal.delivery.SlabPlan",
             "else if (gate.parked())",
             "else if (false)"),
 
@@ -52,13 +52,13 @@ enum BrokenEngine {
 
     DELAY_TOO_SHORT(
             "a record is delivered a millisecond before it is due",
-            "dev.fanout.internal.cursor.Reading",
+            "dev.fanout.internal.log.PartitionReader",
             "limit, bytes, delay);",
             "limit, bytes, delay.minusMillis(1));"),
 
     LOSS_UNCOUNTED(
             "records that were removed before their delivery are not counted as lost",
-            "dev.fanout.internal.cursor.SlabPlan",
+            "dev.fanout.internal.delivery.SlabPlan",
             "to() - since - counts.sum()",
             "0"),
 
@@ -71,7 +71,7 @@ enum BrokenEngine {
     REBUILD_AHEAD_OF_CURSOR(
             "a rebuild replays events that the cursor has yet to deliver",
             "dev.fanout.internal.rebuild.HistoryReader",
-            "!undelivered.has(record)",
+            "!backfillCutoff.has(record)",
             "true");
 
     private final String fault;

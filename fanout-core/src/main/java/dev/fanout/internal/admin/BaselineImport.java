@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.Append;
+import dev.fanout.Baseline;
+import dev.fanout.Baseline.Row;
+import dev.fanout.Entity;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.FanoutException;
+import dev.fanout.Progress;
+import dev.fanout.VersionConflictException;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.spi.Appends;
+import dev.fanout.spi.Platform;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Appends an event for each row of a table, some hundred in a transaction.
+ *
+ * <p>How far it is, is an entity of the library's own, appended to in the same transactions: the rows' events are there if and only if
+ * it says so. Two processes that import the same at once take turns, since each expects the version that it has seen.
+ *
+ * @param <T> the transaction handle of the store
+ */
+public final class BaselineImport<T> {
+
+    private static final String TYPE = "fanout.baseline";
+    private static final int ROWS = 500;
+
+    private final Engine<T> engine;
+    private final EntityRef name;
+    private final Baseline<T> rows;
+    private final BiConsumer<T, List<Append>> append;
+    private final Platform platform;
+
+    /**
+     * How far it is.
+     *
+     * @param version of the entity that says so
+     */
+    private record Place(long version, @Nullable String after, long done, long total, long nanos, boolean over) {
+
+        private static final Place START = new Place(0, null, 0, 0, 0, false);
+
+        static Place of(Event event) {
+            Map<String, String> headers = event.headers();
+            return new Place(
+                    event.version(),
+                    headers.get("after"),
+                    Long.parseLong(headers.getOrDefault("done", "0")),
+                    Long.parseLong(headers.getOrDefault("total", "0")),
+                    Long.parseLong(headers.getOrDefault("nanos", "0")),
+                    headers.containsKey("over"));
+        }
+    }
+
+    /**
+     * Makes an import.
+     *
+     * @param engine the engine
+     * @param name what it is remembered by
+     * @param rows the table
+     * @param append appends a batch
+     */
+    public BaselineImport(Engine<T> engine, String name, Baseline<T> rows, BiConsumer<T, List<Append>> append) {
+        this.engine = engine;
+        this.name = EntityRef.of(TYPE, name);
+        this.rows = rows;
+        this.append = append;
+        this.platform = engine.store().platform();
+    }
+
+    /**
+     * Imports what is left.
+     *
+     * @param watcher is told after each transaction
+     * @return how far it is at the end
+     * @throws Exception what reading the rows threw
+     */
+    public Progress run(Consumer<? super Progress> watcher) throws Exception {
+        Appends<T> appends = engine.requireOpen().appends();
+        Place place = stored(appends);
+        watcher.accept(progress(place));
+        while (!place.over()) {
+            Place from = place;
+            try {
+                place = appends.inTransaction(tx -> next(tx, from));
+                engine.appended(true);
+            } catch (VersionConflictException another) {
+                if (!another.entity().equals(name)) {
+                    throw another;
+                }
+                place = stored(appends);
+            }
+            watcher.accept(progress(place));
+        }
+        return progress(place);
+    }
+
+    private Place stored(Appends<T> appends) throws Exception {
+        Optional<Entity> known = appends.inTransaction(tx -> appends.find(tx, name));
+        return known.flatMap(entity -> engine.store().log().event(name, entity.version()))
+                .map(Place::of)
+                .orElse(Place.START);
+    }
+
+    private Place next(T tx, Place from) throws Exception {
+        long begun = platform.nanoTime();
+        long total = from.version() == 0 ? rows.count(tx) : from.total();
+        List<Row> some = read(tx, from.after());
+        String after = some.isEmpty() ? from.after() : some.get(some.size() - 1).key();
+        if (!some.isEmpty() && Objects.equals(after, from.after())) {
+            throw new IllegalStateException(
+                    "baseline " + name.id() + ": the rows after key '" + FanoutException.oneLine(after)
+                            + "' end with that key again, and so would never end: return those behind it");
+        }
+        Place to = new Place(
+                from.version() + 1,
+                after,
+                from.done() + some.size(),
+                total,
+                from.nanos() + platform.nanoTime() - begun,
+                some.isEmpty());
+        List<Append> batch = new ArrayList<>();
+        some.forEach(row -> batch.add(row.append()));
+        batch.add(saying(from, to));
+        append.accept(tx, batch);
+        return to;
+    }
+
+    private List<Row> read(T tx, @Nullable String after) throws Exception {
+        String said = "baseline " + name.id() + ": next(..) returned ";
+        List<Row> some = Objects.requireNonNull(
+                rows.next(tx, after, ROWS), () -> said + "null; return an empty list at the end");
+        String last = after;
+        for (Row row : some) {
+            String key = last;
+            last = Objects.requireNonNull(
+                            row,
+                            () -> said + "a null among its rows, "
+                                    + (key == null ? "the first of all" : "behind the one with key '" + key + "'")
+                                    + "; leave out what is not to be imported")
+                    .key();
+        }
+        return some;
+    }
+
+    private Append saying(Place from, Place to) {
+        Append place = Append.to(name)
+                .expecting(from.version())
+                .eventJson(to.over() ? "baseline.imported" : "baseline.continued", "null")
+                .header("done", Long.toString(to.done()))
+                .header("total", Long.toString(to.total()))
+                .header("nanos", Long.toString(to.nanos()))
+                .historyOnly();
+        String after = to.after();
+        place = after == null ? place : place.header("after", after);
+        return to.over() ? place.header("over", "true") : place;
+    }
+
+    private Progress progress(Place place) {
+        return new Progress(
+                name.id(),
+                place.done(),
+                place.over() ? place.done() : place.total(),
+                Duration.ofNanos(place.nanos()),
+                place.over());
+    }
+}

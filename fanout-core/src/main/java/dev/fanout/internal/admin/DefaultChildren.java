@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Children;
+import dev.fanout.EntityRef;
+import dev.fanout.Inventory;
+import dev.fanout.ParkedEntity;
+import dev.fanout.UnknownChildException;
+import dev.fanout.Verified;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.engine.EngineBuilder;
+import dev.fanout.internal.runtime.Arguments;
+import dev.fanout.internal.topology.ChildValidator;
+import dev.fanout.internal.topology.Declarations;
+import dev.fanout.internal.topology.DeliveryPath;
+import dev.fanout.internal.topology.StreamTreeValidator;
+import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Attachments.Stored;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Parked.Wish;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The children of one engine, as the store has them.
+ *
+ * @param <T> the transaction handle of the store
+ */
+public final class DefaultChildren<T> implements Children<T> {
+
+    private static final int LISTED = 1_000;
+
+    private final Engine<T> engine;
+
+    /**
+     * Makes the children of an engine.
+     *
+     * @param engine the engine
+     */
+    public DefaultChildren(Engine<T> engine) {
+        this.engine = engine;
+    }
+
+    @Override
+    public boolean attach(String child) {
+        return attach(engine.childRegistry()
+                .find(Objects.requireNonNull(child, "child"))
+                .orElseThrow(() -> new UnknownChildException(
+                        child,
+                        engine.childRegistry().all().stream()
+                                .map(ChildSpec::name)
+                                .toList(),
+                        "in this process, whose code it needs: declare it, or attach a ChildSpec")));
+    }
+
+    @Override
+    public boolean attach(ChildSpec<T> child) {
+        EngineBuilder.checkComplete(Objects.requireNonNull(child, "child"));
+        ChildValidator.check(child, engine.engineConfig().streams());
+        StreamTreeValidator.check(Stream.concat(
+                        engine.childRegistry().all().stream()
+                                .filter(known -> !known.name().equals(child.name())),
+                        Stream.of(child))
+                .toList());
+        engine.engineConfig().childFilter(child);
+        boolean attached =
+                attachments().attach(Declarations.declared(child, engine.store().platform()));
+        engine.childRegistry().put(child);
+        engine.changed();
+        return attached;
+    }
+
+    @Override
+    public boolean detach(String child) {
+        declared(child);
+        boolean changed = attachments().detach(child);
+        engine.changed();
+        return changed;
+    }
+
+    @Override
+    public boolean pause(String child) {
+        return pause(child, true);
+    }
+
+    @Override
+    public boolean resume(String child) {
+        return pause(child, false);
+    }
+
+    private boolean pause(String child, boolean paused) {
+        declared(child);
+        boolean changed = attachments().pause(child, paused);
+        engine.changed();
+        return changed;
+    }
+
+    @Override
+    public boolean delay(String child, Duration delay) {
+        ChildSpec.checkDelay(Objects.requireNonNull(child, "child"), delay);
+        declared(child);
+        boolean changed = attachments().delay(child, delay);
+        engine.changed();
+        return changed;
+    }
+
+    @Override
+    public List<ParkedEntity> parked(String child) {
+        return parked(child, LISTED);
+    }
+
+    @Override
+    public List<ParkedEntity> parked(String child, int limit) {
+        if (limit < 1) {
+            throw new IllegalArgumentException("limit " + limit + " of parked entities; use 1 or more");
+        }
+        return engine.store().parked().list(attached(child), limit);
+    }
+
+    @Override
+    public long requeue(String child) {
+        return ask(child, Optional.empty(), Wish.REQUEUE);
+    }
+
+    @Override
+    public boolean requeue(String child, EntityRef entity) {
+        return ask(child, Optional.of(Objects.requireNonNull(entity, "entity")), Wish.REQUEUE) > 0;
+    }
+
+    @Override
+    public boolean discard(String child, EntityRef entity) {
+        return ask(child, Optional.of(Objects.requireNonNull(entity, "entity")), Wish.DISCARD) > 0;
+    }
+
+    private long ask(String child, Optional<EntityRef> entity, Wish wish) {
+        long entities = engine.store().parked().request(attached(child), entity, wish);
+        engine.changed();
+        return entities;
+    }
+
+    @Override
+    public List<Child> list() {
+        Layout layout = engine.requireOpen().leases().survey().layout();
+        Map<Integer, Instant> pruned = engine.store().history().pruned();
+        return attachments().all().stream()
+                .map(stored -> child(stored, layout, pruned))
+                .toList();
+    }
+
+    private Child child(Stored stored, Layout layout, Map<Integer, Instant> pruned) {
+        Attachment attachment = stored.attachment();
+        return new Child(
+                attachment.child(),
+                layout.stream(attachment.stream()).map(Layout.Stream::name).orElse(""),
+                attachment.epoch(),
+                State.valueOf(stored.state().name()),
+                attachment.delay(),
+                engine.childRegistry()
+                        .find(attachment.declared())
+                        .filter(spec -> Declarations.fits(spec, attachment, layout))
+                        .isPresent(),
+                stored.needsRebuild(),
+                attachment.generation(),
+                Optional.ofNullable(pruned.get(DeliveryPath.rootStream(layout, attachment))));
+    }
+
+    @Override
+    public Verified verify(String child, Inventory inventory, String from) throws Exception {
+        return projectionVerifier(child, inventory).from(Objects.requireNonNull(from, "from"));
+    }
+
+    @Override
+    public Verified verify(String child, Inventory inventory, Collection<EntityRef> sample) throws Exception {
+        return projectionVerifier(child, inventory).of(List.copyOf(Arguments.complete("sample", sample)));
+    }
+
+    @Override
+    public void repair(String child, Inventory inventory, Verified.Mismatch mismatch) throws Exception {
+        projectionVerifier(child, inventory).repair(Objects.requireNonNull(mismatch, "mismatch"));
+    }
+
+    private ProjectionVerifier projectionVerifier(String child, Inventory inventory) {
+        return new ProjectionVerifier(
+                engine.requireOpen(), storedAttached(child), Objects.requireNonNull(inventory, "inventory"));
+    }
+
+    private Attachments attachments() {
+        return engine.requireOpen().attachments();
+    }
+
+    private Stored stored(String child) {
+        Objects.requireNonNull(child, "child");
+        List<Stored> all = attachments().all();
+        return all.stream()
+                .filter(stored -> stored.attachment().child().equals(child))
+                .findFirst()
+                .orElseThrow(() -> unknown(child, all, "in the store: check the name"));
+    }
+
+    private void declared(String child) {
+        Attachment known = stored(child).attachment();
+        if (known.isCopy()) {
+            throw new IllegalArgumentException("'" + child + "' is a copy that a rebuild of child '" + known.declared()
+                    + "' fills, and comes and goes with that: cancel the rebuild, or name the child");
+        }
+    }
+
+    private Attachment attached(String child) {
+        return storedAttached(child).attachment();
+    }
+
+    private Stored storedAttached(String child) {
+        Stored stored = stored(child);
+        if (stored.state() == Attachments.State.DETACHED) {
+            throw unknown(child, attachments().all(), "attached: what it had set aside went when it was detached");
+        }
+        return stored;
+    }
+
+    private static UnknownChildException unknown(String child, List<Stored> all, String remedy) {
+        return new UnknownChildException(
+                child, all.stream().map(stored -> stored.attachment().child()).toList(), remedy);
+    }
+}

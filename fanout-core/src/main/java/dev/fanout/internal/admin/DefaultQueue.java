@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.ChildSpec.Kind;
+import dev.fanout.Consumer;
+import dev.fanout.ConsumerSpec;
+import dev.fanout.EntityRef;
+import dev.fanout.InstanceSpec;
+import dev.fanout.ParkedEntities;
+import dev.fanout.ParkedEntity;
+import dev.fanout.Queue;
+import dev.fanout.StoreUnavailableException;
+import dev.fanout.UnknownChildException;
+import dev.fanout.internal.consumer.ItemClaimer;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.engine.InterceptedCalls;
+import dev.fanout.internal.json.JsonbValidator;
+import dev.fanout.internal.runtime.Arguments;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.Queues;
+import dev.fanout.spi.Queues.Registration;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** A queue as the store has it. */
+public final class DefaultQueue implements Queue {
+
+    private static final SafeLogger LOG = SafeLogger.of(DefaultQueue.class);
+    private static final int MOST = 10_000;
+
+    private final String name;
+    private final Engine<?> engine;
+    private volatile boolean known;
+
+    /**
+     * Makes a queue.
+     *
+     * @param name its name
+     * @param engine the engine whose store has it
+     */
+    public DefaultQueue(String name, Engine<?> engine) {
+        this.name = name;
+        this.engine = engine;
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public boolean register(InstanceSpec instance) {
+        return register(List.of(Objects.requireNonNull(instance, "instance"))) > 0;
+    }
+
+    @Override
+    public int register(List<InstanceSpec> instances) {
+        Map<List<String>, Registration> last = new LinkedHashMap<>();
+        for (InstanceSpec spec : Arguments.complete("instances", instances)) {
+            last.put(List.of(spec.tenant(), spec.id()), registration(spec));
+        }
+        engine.nodeCapabilities().check(name, instances, engine.requireOpen().leases(), engine.isRunning());
+        return queues().register(name, List.copyOf(last.values())).orElseThrow(this::unknown);
+    }
+
+    private Registration registration(InstanceSpec spec) {
+        return new Registration(
+                spec,
+                spec.config() == null
+                        ? null
+                        : JsonbValidator.asPrinted(
+                                spec.config().encode(engine.engineConfig().codec()), Integer.MAX_VALUE));
+    }
+
+    @Override
+    public boolean remove(String tenant, String id) {
+        InstanceSpec named = named(tenant, id);
+        boolean removed = queues().remove(name, named.tenant(), named.id());
+        if (!removed) {
+            requireKnown();
+        }
+        return removed;
+    }
+
+    @Override
+    public List<Instance> instances(String tenant, int limit) {
+        List<Instance> found = queues().list(name, EntityRef.checkTenant(tenant), checkLimit(limit));
+        if (found.isEmpty()) {
+            requireKnown();
+        }
+        return found;
+    }
+
+    @Override
+    public ParkedEntities parked(String tenant, String instance) {
+        return new ParkedOf(named(tenant, instance));
+    }
+
+    private final class ParkedOf implements ParkedEntities {
+
+        private final InstanceSpec instance;
+
+        ParkedOf(InstanceSpec instance) {
+            this.instance = instance;
+        }
+
+        @Override
+        public List<ParkedEntity> list(int limit) {
+            List<ParkedEntity> parked =
+                    queues().blocks().parked(name, instance.tenant(), instance.id(), checkLimit(limit));
+            checkKnown(parked);
+            return parked;
+        }
+
+        @Override
+        public long requeue() {
+            return unpark(Optional.empty(), Wish.REQUEUE);
+        }
+
+        @Override
+        public boolean requeue(EntityRef entity) {
+            return unpark(Optional.of(Objects.requireNonNull(entity, "entity")), Wish.REQUEUE) > 0;
+        }
+
+        @Override
+        public boolean discard(EntityRef entity) {
+            return unpark(Optional.of(Objects.requireNonNull(entity, "entity")), Wish.DISCARD) > 0;
+        }
+
+        private long unpark(Optional<EntityRef> entity, Wish wish) {
+            long entities = queues().blocks().unpark(name, instance.tenant(), instance.id(), entity, wish);
+            if (entities == 0) {
+                requireKnown();
+            }
+            return entities;
+        }
+    }
+
+    @Override
+    public List<Item> claim(int most, Duration lease) {
+        List<Item> items = itemClaimer().claim(checkMost(most), ConsumerSpec.checkLease(lease));
+        checkKnown(items);
+        return items;
+    }
+
+    @Override
+    public List<Item> claim(String tenant, String instance, int most, Duration lease) {
+        InstanceSpec named = named(tenant, instance);
+        List<Item> items =
+                itemClaimer().claim(named.tenant(), named.id(), checkMost(most), ConsumerSpec.checkLease(lease));
+        checkKnown(items);
+        return items;
+    }
+
+    private static int checkMost(int most) {
+        if (most < 1 || most > MOST) {
+            throw new IllegalArgumentException("claim of " + most + " items; use 1 to " + MOST);
+        }
+        return most;
+    }
+
+    /** Nothing found may mean a wrong name. Looked up until the name was right once. */
+    private void checkKnown(List<?> found) {
+        if (!known && found.isEmpty()) {
+            requireKnown();
+        }
+        known = true;
+    }
+
+    @Override
+    public Settled acknowledge(List<Item> items) {
+        return itemClaimer().acknowledge(Arguments.complete("items", items));
+    }
+
+    @Override
+    public Settled release(List<Item> items, Duration delay) {
+        if (Objects.requireNonNull(delay, "delay").isNegative() || delay.compareTo(ChildSpec.LONGEST_DELAY) > 0) {
+            throw new IllegalArgumentException(
+                    "release for " + delay + "; use zero or more, at most " + ChildSpec.LONGEST_DELAY);
+        }
+        return itemClaimer().release(Arguments.complete("items", items), delay);
+    }
+
+    @Override
+    public Settled fail(List<Item> items, String cause) {
+        return itemClaimer().fail(Arguments.complete("items", items), Objects.requireNonNull(cause, "cause"));
+    }
+
+    @Override
+    public Settled extend(List<Item> items, Duration lease) {
+        return itemClaimer().extend(Arguments.complete("items", items), ConsumerSpec.checkLease(lease));
+    }
+
+    @Override
+    public Consumer consume(ConsumerSpec spec) {
+        Objects.requireNonNull(spec, "spec");
+        try {
+            itemClaimer();
+            checkKnown(List.of());
+        } catch (StoreUnavailableException down) {
+            // the consumer waits, as the engine does, and the host goes on; whether the name is right is not asked
+            // again
+            LOG.info("queue={} the database can't be reached; the consumer begins when it can", name);
+        }
+        return engine.consumers()
+                .consume(name, InterceptedCalls.consumer(engine.engineConfig().interceptors(), name, spec));
+    }
+
+    @Override
+    public List<Dead> dead(String tenant, String instance, int limit) {
+        InstanceSpec named = named(tenant, instance);
+        List<Dead> dead = itemClaimer().dead(named.tenant(), named.id(), checkLimit(limit));
+        checkKnown(dead);
+        return dead;
+    }
+
+    @Override
+    public long requeue(String tenant, String instance) {
+        InstanceSpec named = named(tenant, instance);
+        long back = itemClaimer().requeue(named.tenant(), named.id());
+        checkKnown(back == 0 ? List.of() : List.of(back));
+        return back;
+    }
+
+    @Override
+    public List<Depth> depths(String tenant, int limit) {
+        List<Depth> depths = engine.requireOpen()
+                .claims()
+                .depths(name, EntityRef.checkTenant(tenant), Optional.empty(), checkLimit(limit));
+        checkKnown(depths);
+        return depths;
+    }
+
+    /** Refuses what no instance can be registered as. */
+    private static InstanceSpec named(String tenant, String instance) {
+        return InstanceSpec.of(EntityRef.checkTenant(tenant), Objects.requireNonNull(instance, "instance"));
+    }
+
+    private static int checkLimit(int limit) {
+        if (limit < 1) {
+            throw new IllegalArgumentException("limit " + limit + "; use 1 or more");
+        }
+        return limit;
+    }
+
+    private ItemClaimer itemClaimer() {
+        engine.requireOpen();
+        return engine.consumers().itemClaimer(name);
+    }
+
+    private Queues queues() {
+        return engine.requireOpen().queues();
+    }
+
+    /** Nothing found may mean a wrong name. */
+    private void requireKnown() {
+        if (queuesWith(any -> true).noneMatch(name::equals)) {
+            throw unknown();
+        }
+    }
+
+    private UnknownChildException unknown() {
+        return new UnknownChildException(
+                name, names(), "that is an attached queue: check the name, and that it is declared with queue()");
+    }
+
+    private List<String> names() {
+        return queuesWith(state -> state != Attachments.State.DETACHED).toList();
+    }
+
+    /** Also of one that is detached there may be items to work off. */
+    private Stream<String> queuesWith(Predicate<Attachments.State> state) {
+        Store<?> store = engine.requireOpen();
+        return store.attachments().all().stream()
+                .filter(child -> child.attachment().kind().equals(Kind.QUEUE.name()) && state.test(child.state()))
+                .map(child -> child.attachment().child());
+    }
+}

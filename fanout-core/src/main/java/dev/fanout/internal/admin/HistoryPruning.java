@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.ChildSpec.Kind;
+import dev.fanout.HistoryNeededException;
+import dev.fanout.StreamSpec;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.spi.Attachments;
+import dev.fanout.spi.History;
+import dev.fanout.spi.History.Pruned;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Upstream;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** Removes old history on the caller's thread, batch by batch, if no child needs it. */
+public final class HistoryPruning {
+
+    private static final SafeLogger LOG = SafeLogger.of(HistoryPruning.class);
+    private static final int EVENTS = 10_000;
+
+    private final Engine<?> engine;
+
+    /**
+     * Makes one.
+     *
+     * @param engine the engine
+     */
+    public HistoryPruning(Engine<?> engine) {
+        this.engine = engine;
+    }
+
+    /**
+     * Prunes.
+     *
+     * @param olderThan how old an event must be
+     * @param forced whether to do it although children need it
+     * @return how many events were removed
+     * @throws HistoryNeededException if they do
+     */
+    public long run(Duration olderThan, boolean forced) {
+        History history = engine.requireOpen().history();
+        Duration age = olderThan.compareTo(StreamSpec.LONGEST_RETENTION) > 0 ? StreamSpec.LONGEST_RETENTION : olderThan;
+        Instant before = engine.store().retention().now().minus(age);
+        Set<String> needing = needing(history, before);
+        if (!needing.isEmpty() && !forced) {
+            throw new HistoryNeededException(needing);
+        }
+        long removed = 0;
+        Pruned batch = history.prune(before, 0, EVENTS);
+        while (batch.events() > 0) {
+            removed += batch.events();
+            batch = history.prune(before, batch.last(), EVENTS);
+        }
+        if (needing.isEmpty() || removed == 0) {
+            LOG.info("pruned history before={} events={}", before, removed);
+        } else {
+            LOG.warn(
+                    "pruned history before={} events={} by force: children={} can't be rebuilt from what was before",
+                    before,
+                    removed,
+                    needing);
+        }
+        return removed;
+    }
+
+    /** A queue is never made again from the history, and what waits in it is kept. */
+    private Set<String> needing(History history, Instant before) {
+        Layout layout = engine.store().leases().survey().layout();
+        List<Attachments.Stored> all = engine.store().attachments().all();
+        Set<String> queues = all.stream()
+                .filter(child -> child.attachment().kind().equals(Kind.QUEUE.name()))
+                .map(child -> child.attachment().child())
+                .collect(Collectors.toSet());
+        Map<String, Set<Integer>> roots = new TreeMap<>();
+        layout.attachments().stream()
+                .filter(child -> child.target().isEmpty() && !queues.contains(child.declared()))
+                .forEach(child -> roots.put(child.declared(), Upstream.roots(child, all)));
+        Set<Integer> concerned =
+                history.prunable(roots.values().stream().flatMap(Set::stream).collect(Collectors.toSet()), before);
+        Set<String> needing = new TreeSet<>(roots.keySet());
+        needing.removeIf(child -> Collections.disjoint(concerned, roots.get(child)));
+        return needing;
+    }
+}

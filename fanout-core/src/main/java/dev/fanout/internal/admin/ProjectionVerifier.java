@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.Entity;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.FanoutException;
+import dev.fanout.Inventory;
+import dev.fanout.Verified;
+import dev.fanout.Verified.Kind;
+import dev.fanout.Verified.Mismatch;
+import dev.fanout.internal.topology.StartPositions;
+import dev.fanout.spi.Attachments.Holding;
+import dev.fanout.spi.Attachments.Stored;
+import dev.fanout.spi.Cursors.Gate;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Store;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Compares a derived store with what its child has applied, a bounded part at a time: first by the gates, which know what reached the
+ * child through streams and filters, then by what the store itself lists, for what no gate would lead to.
+ *
+ * <p>What the child was never given has no gate, and would only be missed by reading all of the history: that is what a rebuild does. So
+ * whether there may be such events is part of the answer.
+ *
+ * <p>Deliveries go on meanwhile. MUST read a gate before it asks the store: the effect comes before the gate, so that a store which
+ * is well holds at least that version. What seems to differ is looked at again, and left alone where its gate has moved.
+ */
+final class ProjectionVerifier {
+
+    private static final int PART = 1_000;
+
+    /** Where the second half begins. Numbers are places of the first, entities of the second. */
+    private static final String LISTED = "/";
+
+    private final Store<?> store;
+    private final Attachment child;
+    private final boolean isMarked;
+    private final Inventory inventory;
+
+    ProjectionVerifier(Store<?> store, Stored child, Inventory inventory) {
+        this.store = store;
+        this.child = child.attachment();
+        this.isMarked = child.needsRebuild();
+        this.inventory = inventory;
+    }
+
+    /** Compares the next part. */
+    Verified from(String place) throws Exception {
+        if (place.contains(LISTED)) {
+            return listed(place);
+        }
+        List<Holding> applied = store.attachments().holdings(child, place.isEmpty() ? 0 : number(place), PART);
+        String next = applied.size() < PART
+                ? LISTED
+                : Long.toString(applied.get(applied.size() - 1).entityNo());
+        return new Verified(applied.size(), compare(applied), Optional.of(next), needsRebuild());
+    }
+
+    private Verified listed(String place) throws Exception {
+        EntityRef after = place.equals(LISTED) ? null : entity(place);
+        List<EntityRef> there = inventory.list(after, PART);
+        if (after != null && there.contains(after)) {
+            throw new IllegalStateException("Inventory.list(after, limit) lists " + after
+                    + " again, which it was to list what comes after: the comparison would never end");
+        }
+        Optional<String> next = there.isEmpty() ? Optional.empty() : Optional.of(place(there.get(there.size() - 1)));
+        return new Verified(there.size(), excess(there), next, needsRebuild());
+    }
+
+    private boolean needsRebuild() {
+        return isMarked
+                || StartPositions.lacksUpTo(store, store.leases().survey().layout(), child) > 0;
+    }
+
+    private static long number(String place) {
+        try {
+            return Long.parseLong(place);
+        } catch (NumberFormatException junk) {
+            throw noPlace(place);
+        }
+    }
+
+    private static EntityRef entity(String place) {
+        String[] parts = place.split(LISTED, 3);
+        if (parts.length < 3) {
+            throw noPlace(place);
+        }
+        return new EntityRef(decoded(parts[0]), decoded(parts[1]), parts[2]);
+    }
+
+    /** Percent-encodes the separator in tenant and type. The id comes last and needs no encoding. */
+    private static String place(EntityRef entity) {
+        return encoded(entity.tenant()) + LISTED + encoded(entity.type()) + LISTED + entity.id();
+    }
+
+    private static String encoded(String name) {
+        return name.replace("%", "%25").replace(LISTED, "%2F");
+    }
+
+    private static String decoded(String name) {
+        return name.replace("%2F", LISTED).replace("%25", "%");
+    }
+
+    private static IllegalArgumentException noPlace(String place) {
+        return new IllegalArgumentException(
+                "'" + FanoutException.oneLine(place) + "' is no place of a comparison: use Verified.next()");
+    }
+
+    /** Compares some entities. */
+    Verified of(List<EntityRef> sample) throws Exception {
+        List<Holding> applied = new ArrayList<>();
+        Set<EntityRef> unknown = new HashSet<>();
+        for (EntityRef entity : sample) {
+            long version = gate(entity);
+            if (version > 0) {
+                boolean deleted =
+                        store.log().event(entity, version).map(Event::deleted).orElse(false);
+                applied.add(new Holding(0, entity, version, deleted));
+            } else {
+                unknown.add(entity);
+            }
+        }
+        List<Mismatch> mismatches = compare(applied);
+        mismatches.addAll(excess(List.copyOf(held(unknown).keySet())));
+        return new Verified(sample.size(), mismatches, Optional.empty(), needsRebuild());
+    }
+
+    private List<Mismatch> compare(List<Holding> applied) throws Exception {
+        Map<EntityRef, Long> held = held(applied.stream().map(Holding::entity).toList());
+        List<Mismatch> mismatches = new ArrayList<>();
+        for (Holding one : applied) {
+            Optional<Long> version = Optional.ofNullable(held.get(one.entity())).map(Event::versionOf);
+            Optional<Kind> kind = version.isPresent() ? kind(version.get(), one) : missing(one);
+            if (kind.isPresent() && gate(one.entity()) == one.version()) {
+                mismatches.add(new Mismatch(kind.get(), one.entity(), version.orElse(0L), one.version()));
+            }
+        }
+        return mismatches;
+    }
+
+    /** Nobody's query need bear an empty list. */
+    private Map<EntityRef, Long> held(Collection<EntityRef> entities) throws Exception {
+        return entities.isEmpty()
+                ? Map.of()
+                : Objects.requireNonNull(inventory.held(entities), "Inventory.held(..) returned null");
+    }
+
+    /** A store may forget what was deleted. */
+    private static Optional<Kind> missing(Holding applied) {
+        return applied.deleted() ? Optional.empty() : Optional.of(Kind.MISSING);
+    }
+
+    private Optional<Kind> kind(long held, Holding applied) throws Exception {
+        if (held < applied.version()) {
+            return Optional.of(Kind.STALE);
+        }
+        // what is being applied just now is in the store before it is in the gate, and in the primary before both
+        boolean isAhead = held > applied.version() && held > version(applied.entity());
+        return isAhead ? Optional.of(Kind.AHEAD) : Optional.empty();
+    }
+
+    private List<Mismatch> excess(List<EntityRef> there) throws Exception {
+        List<Mismatch> mismatches = new ArrayList<>();
+        for (EntityRef entity : there) {
+            if (version(entity) == 0) {
+                mismatches.add(new Mismatch(Kind.EXCESS, entity, 0, 0));
+            }
+        }
+        return mismatches;
+    }
+
+    /** What stands in the way of an older version goes first, since the store would refuse it. */
+    void repair(Mismatch mismatch) throws Exception {
+        EntityRef entity = mismatch.entity();
+        if (mismatch.kind() == Kind.EXCESS || mismatch.kind() == Kind.AHEAD) {
+            inventory.remove(entity);
+        }
+        Optional<Event> last = store.log().event(entity, gate(entity));
+        if (last.isPresent()) {
+            int incarnation = store.leases().survey().incarnation().no();
+            inventory.reapply(last.get().in(incarnation));
+        }
+    }
+
+    private long gate(EntityRef entity) {
+        Gate gate = store.cursors().gate(child, entity);
+        return gate.version();
+    }
+
+    private long version(EntityRef entity) throws Exception {
+        return find(store, entity).map(Entity::version).orElse(0L);
+    }
+
+    private static <T> Optional<Entity> find(Store<T> store, EntityRef entity) throws Exception {
+        return store.appends().inTransaction(tx -> store.appends().find(tx, entity));
+    }
+}

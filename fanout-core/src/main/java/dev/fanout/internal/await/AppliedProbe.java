@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.await;
+
+import dev.fanout.Appended;
+import dev.fanout.Applied;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.internal.runtime.CallWatchdog;
+import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.topology.DeliveryPath;
+import dev.fanout.internal.topology.DeliveryPath.Link;
+import dev.fanout.spi.Cursors.Gate;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * What has become of an append for one child, as the store knows it. A filter leaves no trace there of what it kept out, so the
+ * event itself is read, once, and shown to the filters on its way: this process knows them, whoever runs the child. Of several events, the last that
+ * passes is the one to wait for.
+ */
+public final class AppliedProbe {
+
+    private final Store<?> store;
+    private final DeliveryPath deliveryPath;
+    private final Duration timeout;
+    private final EntityRef entity;
+    private final long first;
+    private Appended.Id awaited;
+    private boolean passes;
+
+    public AppliedProbe(Store<?> store, DeliveryPath deliveryPath, Appended appended, Duration timeout) {
+        this.store = store;
+        this.deliveryPath = deliveryPath;
+        this.timeout = timeout;
+        this.entity = appended.entity();
+        this.first = appended.events().get(0).version();
+        this.awaited = appended.last();
+        this.passes = deliveryPath.filters().isEmpty();
+    }
+
+    /** The event that is waited for, as far as is known. */
+    public Appended.Id awaited() {
+        return awaited;
+    }
+
+    /** Asks; empty if nothing is known yet. */
+    public Optional<Applied> ask(Layout layout) {
+        Optional<Gate> gate = gate(deliveryPath.links().get(0), layout);
+        if (!hasReached(gate) && (gate.map(Gate::parked).orElse(false) || isParkedOnTheWay(layout))) {
+            return Optional.of(Applied.PARKED);
+        }
+        if (!hasReached(gate) && isFiltered()) {
+            return Optional.of(Applied.FILTERED);
+        }
+        if (hasReached(gate)) {
+            return Optional.of(isThere() ? Applied.APPLIED : Applied.FILTERED);
+        }
+
+        return layout.attachment(deliveryPath.links().get(0).child())
+                .flatMap(layout::filling)
+                .filter(this::isFilling)
+                .map(rebuild -> Applied.REBUILDING);
+    }
+
+    private boolean hasReached(Optional<Gate> gate) {
+        return gate.isPresent() && gate.get().version() >= awaited.version();
+    }
+
+    /** What this node saw last may be over. */
+    private boolean isFilling(Layout.Rebuilding rebuild) {
+        return store.history()
+                .rebuild(rebuild)
+                .filter(now -> !now.state().isOver())
+                .isPresent();
+    }
+
+    private Optional<Gate> gate(Link link, Layout layout) {
+        return layout.attachment(link.child()).map(attachment -> store.cursors().gate(attachment, entity));
+    }
+
+    /** A version that was rolled back is given to the next event, which may be anybody's. What history has forgotten was there. */
+    private boolean isThere() {
+        return store.log()
+                .event(entity, awaited.version())
+                .map(Event::id)
+                .filter(other -> !other.equals(awaited.event()))
+                .isEmpty();
+    }
+
+    private boolean isFiltered() {
+        if (passes) {
+            return false;
+        }
+        // not there yet if the caller's transaction has not committed
+        Optional<Event> event = store.log().event(entity, awaited.version());
+        if (event.isEmpty()) {
+            return false;
+        }
+        passes = passes(event.get());
+        boolean isOurs = event.get().id().equals(awaited.event());
+        for (long version = awaited.version() - 1; !passes && isOurs && version >= first; version--) {
+            Optional<Event> earlier = store.log().event(entity, version).filter(this::passes);
+            earlier.ifPresent(one -> awaited = new Appended.Id(one.id(), one.version()));
+            passes = earlier.isPresent();
+        }
+        return !passes;
+    }
+
+    /** Where a filter fails, its cursor decides. */
+    private boolean passes(Event event) {
+        try (CallWatchdog callWatchdog = CallWatchdog.unreported(store.platform(), timeout)) {
+            for (ChildFilter filter : deliveryPath.filters()) {
+                if (!filter.test(event, callWatchdog)) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (Throwable failure) {
+            return true;
+        }
+    }
+
+    /** Only a filter can fail there. */
+    private boolean isParkedOnTheWay(Layout layout) {
+        return deliveryPath.links().stream()
+                .skip(1)
+                .filter(link -> !link.childFilter().isAll())
+                .anyMatch(link -> gate(link, layout)
+                        .filter(gate -> gate.parked() && gate.version() < awaited.version())
+                        .isPresent());
+    }
+}

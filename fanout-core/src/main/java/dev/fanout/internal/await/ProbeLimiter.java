@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.await;
+
+import dev.fanout.spi.Platform;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the store for those who wait, a few at a time: where it is silent, or its pool gives no connection, every question holds a
+ * thread for as long as that lasts, and those who asked have gone long since. Safe for use by many threads.
+ */
+public final class ProbeLimiter {
+
+    static final int AT_ONCE = 16;
+
+    private final Platform platform;
+    private final Deque<Asked<?>> waiting = new ArrayDeque<>();
+    private int asking;
+
+    /**
+     * Makes an empty queue of questions.
+     *
+     * @param platform whose threads ask
+     */
+    public ProbeLimiter(Platform platform) {
+        this.platform = platform;
+    }
+
+    /**
+     * Asks, or waits for its turn.
+     *
+     * @param <R> what is answered
+     * @param question asks the store
+     * @return its answer, or what it threw. Whoever is content without it cancels it
+     */
+    public <R> CompletableFuture<R> ask(Supplier<R> question) {
+        Asked<R> asked = new Asked<>(question, new CompletableFuture<>());
+        if (isAskedNow(asked)) {
+            try {
+                platform.execute(this::work);
+            } catch (RejectedExecutionException | OutOfMemoryError refused) {
+                // shut down, or out of threads
+                giveUp(asked).forEach(one -> one.answer().completeExceptionally(refused));
+            }
+        }
+        return asked.answer();
+    }
+
+    private synchronized boolean isAskedNow(Asked<?> question) {
+        waiting.add(question);
+        if (asking == AT_ONCE) {
+            return false;
+        }
+        asking++;
+        return true;
+    }
+
+    /** Returns those that nobody is there to ask any more. */
+    private synchronized List<Asked<?>> giveUp(Asked<?> question) {
+        waiting.remove(question);
+        asking--;
+        List<Asked<?>> left = new ArrayList<>(List.of(question));
+        if (asking == 0) {
+            left.addAll(waiting);
+            waiting.clear();
+        }
+        return left;
+    }
+
+    private void work() {
+        for (Asked<?> question = next(); question != null; question = next()) {
+            question.ask();
+        }
+    }
+
+    private synchronized @Nullable Asked<?> next() {
+        Asked<?> next = waiting.poll();
+        if (next == null) {
+            asking--;
+        }
+        return next;
+    }
+
+    private record Asked<R>(Supplier<R> question, CompletableFuture<R> answer) {
+
+        void ask() {
+            if (!answer.isDone()) {
+                try {
+                    answer.complete(question.get());
+                } catch (Throwable failure) {
+                    answer.completeExceptionally(failure);
+                }
+            }
+        }
+    }
+}

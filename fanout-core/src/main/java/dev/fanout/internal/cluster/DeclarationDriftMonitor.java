@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cluster;
+
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.spi.Layout;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Says, once per change, which children this process and the store disagree about: those that it declares and somebody detached,
+ * and those that are attached and it has no code for. Both are left as they are. Not safe for use by many threads.
+ */
+public final class DeclarationDriftMonitor {
+
+    private static final SafeLogger LOG = SafeLogger.of(DeclarationDriftMonitor.class);
+
+    private final Set<String> detached = new HashSet<>();
+    private Set<String> unknown = Set.of();
+
+    /** A child that was declared since the last comparison may have been attached after the layout was read. */
+    private Set<String> knownBefore;
+
+    public DeclarationDriftMonitor(Set<String> known) {
+        this.knownBefore = known;
+    }
+
+    public void compare(Layout layout, Set<String> known) {
+        Set<String> attached = layout.attachments().stream()
+                .map(Layout.Attachment::declared)
+                .collect(Collectors.toCollection(TreeSet::new));
+        detached.removeAll(attached);
+        for (String child : new TreeSet<>(known)) {
+            if (knownBefore.contains(child) && !attached.contains(child) && detached.add(child)) {
+                LOG.warn(
+                        "child={} is declared here, and detached: it stays detached until children().attach(..) is called",
+                        child);
+            }
+        }
+        knownBefore = known;
+        attached.removeAll(known);
+        if (!attached.equals(unknown) && !attached.isEmpty()) {
+            LOG.info("children={} are attached, and unknown to this process: they are left to others", attached);
+        }
+        unknown = attached;
+    }
+}

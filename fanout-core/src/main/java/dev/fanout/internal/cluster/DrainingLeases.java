@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cluster;
+
+import dev.fanout.spi.Leases.Held;
+import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.Leases.Survey;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** What live nodes may still be doing with an attachment that is over, as of the last survey. Safe for use by many threads. */
+public final class DrainingLeases {
+
+    private volatile Duration longestLease = Duration.ZERO;
+    private volatile Set<String> resources = Set.of();
+
+    public void saw(Survey survey, List<Node> alive) {
+        longestLease = alive.stream()
+                .map(Node::leaseLength)
+                .max(Comparator.naturalOrder())
+                .orElse(longestLease);
+        resources = survey.leases().stream()
+                .filter(held -> survey.ended().contains(held.resource()))
+                .filter(held ->
+                        alive.stream().anyMatch(node -> node.no() == held.node().orElse(-1)))
+                .map(Held::resource)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** So long a node may go on without having seen a change. */
+    public Duration longestLease() {
+        return longestLease;
+    }
+
+    /** Whether a worker of a child, or of a copy of it, has yet to end. */
+    public boolean has(String child) {
+        return resources.stream().anyMatch(resource -> LeaseResources.isOf(child, resource));
+    }
+}

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.consumer;
+
+import dev.fanout.ConsumerSpec;
+import dev.fanout.Outcome;
+import dev.fanout.Queue.Item;
+import dev.fanout.Settings;
+import dev.fanout.internal.consumer.ItemDispatcher.Handled;
+import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.Throwables;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.spi.Platform;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One consumer: settles what was handled, and claims more when its hands are free.
+ *
+ * <p>States: running → stopping (claims nothing, has given back what was not begun) → stopped (nothing is in hand). It holds no thread
+ * while it waits, and no connection while items are handled. What could not be settled, because the database is away, is settled by a
+ * later step: the outcomes stay here until the store has taken them.
+ */
+final class ConsumerWorker implements Worker {
+
+    /** More than that at once makes no claim cheaper. */
+    private static final int MOST = 1_000;
+
+    /** What is claimed should be handled within about this time: it is out of others' reach. */
+    private static final Duration SHORT = Duration.ofMillis(200);
+
+    private static final Duration LONG = Duration.ofSeconds(1);
+
+    private final String name;
+    private final ItemClaimer itemClaimer;
+    private final ConsumerSpec spec;
+    private final Platform platform;
+    private final ItemDispatcher itemDispatcher;
+    private final FailureClassifier failureClassifier;
+    private final UntriedItemProbe untriedItemProbe;
+    private final StarvationReporter starvation;
+    private final Duration poll;
+    private final Backoff idle;
+    private final Backoff trouble;
+    private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+    private final List<Handled> unsettled = new ArrayList<>();
+    private final ItemLeases itemLeases;
+
+    private volatile boolean stopping;
+    private int reach;
+    private long claimedAt;
+    private boolean gotAll;
+    private int emptyClaims;
+    private int badRounds;
+    private long pausedUntil;
+
+    ConsumerWorker(
+            String name,
+            ItemClaimer itemClaimer,
+            ConsumerSpec spec,
+            Settings settings,
+            Platform platform,
+            StarvationReporter starvation,
+            ItemLeases itemLeases,
+            Runnable signal) {
+        this.name = name;
+        this.itemClaimer = itemClaimer;
+        this.spec = spec;
+        this.platform = platform;
+        this.itemLeases = itemLeases;
+        this.itemDispatcher =
+                new ItemDispatcher(platform, spec.handler(), spec.concurrency(), itemLeases::isOwn, signal);
+        this.failureClassifier = new FailureClassifier(platform, settings);
+        this.untriedItemProbe =
+                new UntriedItemProbe(itemClaimer, spec, failureClassifier, settings, platform, this::postpone);
+        this.starvation = starvation;
+        this.poll = settings.pollInterval();
+        this.idle = new Backoff(platform, Duration.ofMillis(10), poll);
+        this.trouble = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
+        this.reach = spec.concurrency();
+        this.pausedUntil = platform.nanoTime();
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    /** Completed when nothing is in hand any more. */
+    CompletableFuture<Boolean> stop() {
+        stopping = true;
+        itemDispatcher.end();
+        return stopped;
+    }
+
+    @Override
+    public NextStep step() {
+        if (stopping || itemDispatcher.stallsIn() <= 0) {
+            itemDispatcher.giveBack();
+        }
+        unsettled.addAll(itemDispatcher.handled());
+        boolean reached = !unsettled.isEmpty();
+        settle();
+        if (stopping) {
+            starvation.ended();
+        }
+        starvation.update(() -> itemClaimer.hasItems(failureClassifier.undecidedLines()));
+        if (stopping) {
+            if (itemLeases.isEmpty()) {
+                stopped.complete(true);
+            }
+            return within(Long.MAX_VALUE);
+        }
+        long pause = pausedUntil - platform.nanoTime();
+        if (pause > 0) {
+            return new NextStep(claimSpared().orSooner(within(pause)).nanos(), !reached);
+        }
+        boolean claims = itemDispatcher.room(reach) > 0;
+        NextStep next = claims ? claim() : within(Long.MAX_VALUE);
+        NextStep beside = itemDispatcher.crowdAlone().map(this::claimBeside).orElse(NextStep.ON_SIGNAL);
+        // a step that need not have reached the store ends no outage
+        return new NextStep(next.orSooner(beside).nanos(), !reached && !claims);
+    }
+
+    /** What looks like an outage may be that of one instance or tenant, which others should not have to wait for. */
+    private NextStep claimSpared() {
+        if (itemDispatcher.isFull()) {
+            return within(poll.toNanos());
+        }
+        long now = platform.nanoTime();
+        List<Item> items = spec.instance() == null
+                ? itemClaimer.claimOutOfTurn(failureClassifier::isSpared, 1, spec.lease())
+                : List.of();
+        if (items.isEmpty()) {
+            items = untriedItemProbe.claim();
+        }
+        items.forEach(item -> failureClassifier.tried(((ClaimedItem) item).line()));
+        itemLeases.leased(items, now);
+        itemDispatcher.take(items, null);
+        long search = spec.instance() == null ? itemClaimer.searchesIn() : Long.MAX_VALUE;
+        return within(Math.min(poll.toNanos(), Math.min(search, untriedItemProbe.dueIn())));
+    }
+
+    /** Gives back an item that a probe claimed and has no use for. */
+    private void postpone(ClaimedItem item) {
+        long now = platform.nanoTime();
+        failureClassifier.postponed(item);
+        itemLeases.leased(List.of(item), now);
+        unsettled.add(new Handled(item, Outcome.retry(trouble.pause(item.attempt())), now));
+        settle();
+    }
+
+    /** What is in hand may take a second, which other tenants should not have to wait. Nor should it take much longer for their sake. */
+    private NextStep claimBeside(String crowd) {
+        long now = platform.nanoTime();
+        if (now - claimedAt > LONG.toNanos()) {
+            return NextStep.ON_SIGNAL;
+        }
+        List<Item> items =
+                itemClaimer.claimOutOfTurn(line -> !line.tenant().equals(crowd), spec.concurrency(), spec.lease());
+        itemLeases.leased(items, now);
+        itemDispatcher.take(items, crowd);
+        return within(itemClaimer.searchesIn());
+    }
+
+    private NextStep claim() {
+        long now = platform.nanoTime();
+        // Retries come first, so poison items that are slow to fail could occupy the consumer without any pause.
+        List<Item> untried = failureClassifier.isOutage() ? List.of() : untriedItemProbe.claim();
+        if (!untried.isEmpty()) {
+            itemLeases.leased(untried, now);
+            itemDispatcher.take(untried, null);
+            return NextStep.NOW;
+        }
+        adjust(now - claimedAt);
+        int most = Math.max(1, itemDispatcher.room(reach));
+        List<Item> items = spec.instance() == null || spec.tenant() == null
+                ? itemClaimer.claim(most, spec.lease())
+                : itemClaimer.claim(spec.tenant(), spec.instance(), most, spec.lease());
+        claimedAt = now;
+        gotAll = items.size() >= reach;
+        if (items.isEmpty()) {
+            reach = spec.concurrency(); // what comes next is for others, too
+            emptyClaims++;
+            return within(idle.pause(emptyClaims).toNanos());
+        }
+        emptyClaims = 0;
+        itemLeases.leased(items, now);
+        itemDispatcher.take(items, spec.instance() == null ? itemLeases.crowd() : null);
+        // others may fill lines, and nobody says so here
+        return within(itemDispatcher.isFull() ? Long.MAX_VALUE : poll.toNanos());
+    }
+
+    /** Claims about as much as is handled until others would miss it. Who found less than he asked for has not been quick. */
+    private void adjust(long sinceLast) {
+        if (gotAll && sinceLast < SHORT.toNanos()) {
+            reach = Math.min(MOST, reach * 2);
+        } else if (sinceLast > LONG.toNanos()) {
+            reach = Math.max(spec.concurrency(), reach / 2);
+        }
+    }
+
+    /** After so many nanoseconds, or when something has to be given back. */
+    private NextStep within(long nanos) {
+        long next = Math.max(1, Math.min(Math.min(nanos, starvation.dueIn()), itemDispatcher.stallsIn()));
+        return next == Long.MAX_VALUE ? NextStep.ON_SIGNAL : NextStep.after(Duration.ofNanos(next));
+    }
+
+    private void settle() {
+        List<ClaimedItem> done = unsettled.stream()
+                .filter(one -> one.outcome().acknowledged())
+                .map(Handled::item)
+                .toList();
+        if (!done.isEmpty()) {
+            itemClaimer.acknowledge(done);
+            unsettled.stream().filter(one -> one.outcome().acknowledged()).forEach(failureClassifier::succeeded);
+            untriedItemProbe.succeeded();
+            starvation.ended();
+            pausedUntil = platform.nanoTime();
+            badRounds = 0;
+            settled(done);
+        }
+        Map<Fate, List<ClaimedItem>> others = new LinkedHashMap<>();
+        unsettled.forEach(one ->
+                others.computeIfAbsent(fate(one), any -> new ArrayList<>()).add(one.item()));
+        others.forEach((fate, items) -> {
+            fate.become(itemClaimer, items);
+            settled(items);
+        });
+        if (!others.isEmpty() && failureClassifier.isOutage() && platform.nanoTime() - pausedUntil >= 0) {
+            badRounds++;
+            pausedUntil = platform.nanoTime() + trouble.pause(badRounds).toNanos();
+        }
+    }
+
+    private void settled(List<ClaimedItem> items) {
+        itemLeases.settled(items);
+        Set<ClaimedItem> gone = Collections.newSetFromMap(new IdentityHashMap<>());
+        gone.addAll(items);
+        unsettled.removeIf(one -> gone.contains(one.item()));
+    }
+
+    /** What becomes of items that are not done. */
+    private record Fate(Kind kind, Duration after, String cause) {
+
+        private enum Kind {
+            LATER,
+            FAILED,
+            DEAD
+        }
+
+        private void become(ItemClaimer itemClaimer, List<ClaimedItem> items) {
+            switch (kind) {
+                case LATER -> itemClaimer.release(items, after);
+                case FAILED -> itemClaimer.fail(items, cause);
+                case DEAD -> itemClaimer.kill(items, cause);
+            }
+        }
+    }
+
+    private Fate fate(Handled one) {
+        if (one.outcome() instanceof Outcome.Retry retry) {
+            return new Fate(Fate.Kind.LATER, retry.after(), "");
+        }
+        if (one.outcome() instanceof Outcome.Unknown) {
+            return new Fate(Fate.Kind.LATER, trouble.pause(one.item().attempt()), "");
+        }
+        if (one.outcome() instanceof Outcome.Park park) {
+            return new Fate(Fate.Kind.DEAD, Duration.ZERO, park.why());
+        }
+        String cause = one.outcome() instanceof Outcome.Failed failed ? Throwables.text(failed.cause()) : "";
+        if (one.outcome() instanceof Outcome.Failed failed && Throwables.isUnreadable(failed.cause())) {
+            return new Fate(Fate.Kind.DEAD, Duration.ZERO, cause);
+        }
+        boolean counts = failureClassifier.failed(one.item(), one.outcome());
+        untriedItemProbe.failed(one.item());
+        if (failureClassifier.isOutage()) {
+            starvation.failed(cause);
+        }
+        return counts
+                ? new Fate(Fate.Kind.FAILED, Duration.ZERO, cause)
+                : new Fate(Fate.Kind.LATER, trouble.pause(one.item().attempt()), cause);
+    }
+}

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.consumer;
+
+import dev.fanout.FanoutListener;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.OutageTracker;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.WarningThrottle;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.spi.Claims;
+import dev.fanout.spi.Claims.Dead;
+import dev.fanout.spi.Claims.Line;
+import dev.fanout.spi.Platform;
+import dev.fanout.spi.Queues;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the listener how many items wait for instances, where that has changed, and which instances have dead ones: for the lines that
+ * this process took from, and for those that it filled. Counting costs, so it counts a few lines a second, and none further
+ * than is worth knowing.
+ */
+final class DepthMonitor {
+
+    private static final SafeLogger LOG = SafeLogger.of(DepthMonitor.class);
+
+    /** What is more than that is deep. */
+    static final int FURTHEST = 1_000;
+
+    private static final int LINES = 100;
+    private static final Duration PACE = Duration.ofSeconds(1);
+    private static final Duration RECOUNT = Duration.ofSeconds(10);
+
+    private record Reported(Line line, int depth) {}
+
+    private final String queue;
+    private final Claims claims;
+    private final Queues queues;
+    private final FanoutListener listener;
+    private final WarningThrottle warnings;
+    private final WorkerRunner workerRunner;
+    private final BacklogPager pages;
+    private final Platform platform;
+
+    /** The instances that were last reported as not empty, least recently counted first. */
+    private final Map<Long, Reported> told = new LinkedHashMap<>();
+
+    private final Set<Long> mourned = ConcurrentHashMap.newKeySet();
+    private final Map<Long, Line> touched = new LinkedHashMap<>();
+
+    private boolean idle = true;
+    private long recountedAt;
+
+    DepthMonitor(
+            String queue,
+            Store<?> store,
+            FanoutListener listener,
+            OutageTracker outageTracker,
+            WarningThrottle warnings) {
+        this.warnings = warnings;
+        this.queue = queue;
+        this.claims = store.claims();
+        this.queues = store.queues();
+        this.listener = listener;
+        this.platform = store.platform();
+        this.recountedAt = platform.nanoTime();
+        this.pages = new BacklogPager(queue, claims, LINES);
+        this.workerRunner = new WorkerRunner(store.platform(), new Counting(), outageTracker);
+    }
+
+    CompletableFuture<Void> stop() {
+        return workerRunner.stop();
+    }
+
+    /** Notes that items of a line were settled. */
+    void touched(Line line) {
+        synchronized (this) {
+            touched.put(line.no(), line);
+        }
+        wake();
+    }
+
+    /** Notes that a line's dead items come again: if one dies then, that is news. */
+    void revived(Line line) {
+        mourned.remove(line.no());
+        touched(line);
+    }
+
+    /** Notes that something was put into lines. */
+    void filled() {
+        pages.filled();
+        wake();
+    }
+
+    /** Counts now, and returns the instances that have more items than a given number. */
+    List<Line> deeperThan(List<Line> lines, ToIntFunction<Line> items) {
+        if (lines.isEmpty()) {
+            return lines;
+        }
+        int limit = lines.stream().mapToInt(items).max().orElse(0) + 1;
+        Map<Long, Integer> depths = queues.depths(lines.stream().map(Line::no).toList(), limit);
+        return lines.stream()
+                .filter(line -> depths.getOrDefault(line.no(), 0) > items.applyAsInt(line))
+                .toList();
+    }
+
+    private void wake() {
+        boolean first;
+        synchronized (this) {
+            first = idle;
+            idle = false;
+        }
+        if (first) {
+            workerRunner.signal();
+        }
+    }
+
+    /** Counts some lines at a time. */
+    private final class Counting implements Worker {
+
+        @Override
+        public NextStep step() {
+            scheduleRecount();
+            if (fallsIdle()) {
+                return told.isEmpty() ? NextStep.ON_SIGNAL : NextStep.idleFor(RECOUNT);
+            }
+            List<Line> lines = next();
+            try {
+                count(lines);
+            } catch (RuntimeException uncounted) {
+                lines.forEach(DepthMonitor.this::touched);
+                throw uncounted;
+            }
+            return NextStep.after(PACE);
+        }
+
+        @Override
+        public String name() {
+            return "depths/" + queue;
+        }
+    }
+
+    /** Another process may drain an instance. Without a recount, the listener would keep the last depth forever. */
+    private synchronized void scheduleRecount() {
+        long now = platform.nanoTime();
+        if (now - recountedAt >= RECOUNT.toNanos()) {
+            recountedAt = now;
+            told.values().stream()
+                    .limit(LINES)
+                    .map(Reported::line)
+                    .forEach(line -> touched.putIfAbsent(line.no(), line));
+        }
+    }
+
+    private synchronized boolean fallsIdle() {
+        idle = touched.isEmpty() && !pages.hasMore();
+        return idle;
+    }
+
+    private void count(List<Line> lines) {
+        if (lines.isEmpty()) {
+            return;
+        }
+        List<Long> numbers = lines.stream().map(Line::no).toList();
+        Map<Long, Dead> dead = claims.dead(numbers, 1).stream()
+                .collect(Collectors.toMap(one -> one.claim().line(), one -> one));
+        lines.forEach(line -> tellDead(line, dead.get(line.no())));
+        Map<Long, Integer> depths = queues.depths(numbers, FURTHEST);
+        for (Line line : lines) {
+            int depth = depths.getOrDefault(line.no(), 0);
+            Reported before = told.remove(line.no());
+            if (depth > 0) {
+                told.put(line.no(), new Reported(line, depth));
+            }
+            if (depth != (before == null ? 0 : before.depth())) {
+                listener.depth(queue, line.tenant(), line.id(), depth);
+            }
+        }
+    }
+
+    /** Once for an instance, however many of its items die, until none is dead any more. */
+    private void tellDead(Line line, @Nullable Dead first) {
+        if (first == null) {
+            mourned.remove(line.no());
+        } else if (mourned.add(line.no())) {
+            warnings.warn(
+                    LOG,
+                    "queue=" + queue + " has an instance with dead items",
+                    "queue={} instance={}/{} has dead items, which nobody is given any more: see dead(..) and requeue(..); the first"
+                            + " failed with: {}",
+                    queue,
+                    line.tenant(),
+                    line.id(),
+                    first.cause());
+            listener.itemDead(queue, line.tenant(), line.id(), first.cause());
+        }
+    }
+
+    private List<Line> next() {
+        Set<Line> lines = new LinkedHashSet<>(pages.hasMore() ? pages.next() : List.of());
+        synchronized (this) {
+            Iterator<Line> all = touched.values().iterator();
+            for (int i = 0; i < LINES && all.hasNext(); i++) {
+                lines.add(all.next());
+                all.remove();
+            }
+        }
+        return List.copyOf(lines);
+    }
+}

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.consumer;
+
+import dev.fanout.ConsumerSpec.Handler;
+import dev.fanout.Outcome;
+import dev.fanout.Queue.Item;
+import dev.fanout.spi.Platform;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles items on the platform's threads, several at a time, those of one entity one after another. Safe for use by many threads.
+ *
+ * <p>Where most items are of one tenant, the <em>crowd</em>, those of others overtake them: they have every second turn, and wait for one
+ * item of the crowd, not for all of an entity.
+ *
+ * <p>Nothing is begun whose lease may be over: another consumer may have handled it, and what follows it. And nothing is kept waiting
+ * for hands that are all in long calls, since other consumers may be idle.
+ */
+final class ItemDispatcher {
+
+    private static final long LONG_CALL = Duration.ofSeconds(1).toNanos();
+
+    private final Platform platform;
+    private final Handler handler;
+    private final int concurrency;
+    private final Predicate<Item> isOwn;
+    private final Runnable done;
+    private final Deque<List<ClaimedItem>> waiting = new ArrayDeque<>();
+    private final Deque<List<ClaimedItem>> overtaking = new ArrayDeque<>();
+    private List<Handled> handled = new ArrayList<>();
+    private int working;
+    private boolean ending;
+    private @Nullable String crowd;
+    private boolean overtook;
+    private long lastBegun;
+    private boolean lastWasLong;
+
+    /** An item, what the handler said of it, and when the call began. */
+    record Handled(ClaimedItem item, Outcome outcome, long begun) {}
+
+    private record Chain(long line, long entity) {}
+
+    ItemDispatcher(Platform platform, Handler handler, int concurrency, Predicate<Item> isOwn, Runnable done) {
+        this.platform = platform;
+        this.handler = handler;
+        this.concurrency = concurrency;
+        this.isOwn = isOwn;
+        this.done = done;
+    }
+
+    /** Takes items to be handled; {@code crowd} is null if there is none. */
+    void take(List<Item> items, @Nullable String crowd) {
+        Map<Chain, List<ClaimedItem>> chains = new LinkedHashMap<>();
+        for (Item item : items) {
+            ClaimedItem one = (ClaimedItem) item;
+            chains.computeIfAbsent(new Chain(one.claim().line(), one.claim().entityNo()), any -> new ArrayList<>())
+                    .add(one);
+        }
+        int more;
+        synchronized (this) {
+            this.crowd = crowd;
+            chains.values().forEach(chain -> (crowd == null || isOfCrowd(chain) ? waiting : overtaking).add(chain));
+            more = Math.min(concurrency - working, waiting.size() + overtaking.size());
+            working += more;
+            lastBegun = more > 0 ? platform.nanoTime() : lastBegun;
+        }
+        for (int i = 0; i < more; i++) {
+            platform.execute(this::work);
+        }
+    }
+
+    private boolean isOfCrowd(List<ClaimedItem> chain) {
+        return chain.get(0).tenant().equals(crowd);
+    }
+
+    private void work() {
+        for (List<ClaimedItem> chain = next(); !chain.isEmpty(); chain = next()) {
+            handle(chain);
+        }
+        if (isSlow()) {
+            done.run(); // nothing is claimed before a hand is free
+        }
+    }
+
+    private synchronized List<ClaimedItem> next() {
+        if (isIdle()) {
+            working--;
+            return List.of();
+        }
+        overtook = !overtaking.isEmpty() && (!overtook || waiting.isEmpty());
+        return (overtook ? overtaking : waiting).removeFirst();
+    }
+
+    /** What follows an event that is not done goes back, so that the entity's order holds; and so does what is left at the end. */
+    private void handle(List<ClaimedItem> chain) {
+        boolean stopped = false;
+        for (int i = 0; i < chain.size(); i++) {
+            if (i > 0 && !stopped && givesWay(chain.subList(i, chain.size()))) {
+                break;
+            }
+            ClaimedItem item = chain.get(i);
+            long begun = platform.nanoTime();
+            Outcome outcome = stopped || !begins(item) ? Outcome.retry(Duration.ZERO) : handle(item);
+            stopped |= !outcome.acknowledged();
+            synchronized (this) {
+                handled.add(new Handled(item, outcome, begun));
+            }
+        }
+        done.run();
+    }
+
+    private synchronized boolean givesWay(List<ClaimedItem> rest) {
+        boolean gives = !overtaking.isEmpty() && isOfCrowd(rest);
+        if (gives) {
+            waiting.addFirst(rest);
+            overtook = false;
+        }
+        return gives;
+    }
+
+    private Outcome handle(ClaimedItem item) {
+        long begun = platform.nanoTime();
+        try {
+            return Objects.requireNonNull(handler.handle(item), "the handler returned null");
+        } catch (Throwable failure) {
+            // an error is an answer, too: whatever it is, the consumer goes on
+            return Outcome.failed(failure);
+        } finally {
+            // the thread is the engine's, which ends by other means
+            Thread.interrupted();
+            synchronized (this) {
+                lastWasLong = platform.nanoTime() - begun >= LONG_CALL;
+            }
+        }
+    }
+
+    /** Returns what has been handled since the last call. */
+    synchronized List<Handled> handled() {
+        List<Handled> all = handled;
+        handled = new ArrayList<>();
+        return all;
+    }
+
+    private synchronized boolean begins(ClaimedItem item) {
+        lastBegun = platform.nanoTime();
+        return !ending && isOwn.test(item);
+    }
+
+    /** Begins with nothing more. */
+    synchronized void end() {
+        ending = true;
+    }
+
+    /** Answers for what nobody has begun with that it is to come again. */
+    synchronized void giveBack() {
+        Stream.concat(waiting.stream(), overtaking.stream())
+                .flatMap(List::stream)
+                .forEach(item -> handled.add(new Handled(item, Outcome.retry(Duration.ZERO), lastBegun)));
+        waiting.clear();
+        overtaking.clear();
+    }
+
+    /** In how many nanoseconds what waits has waited too long, if no call begins; {@link Long#MAX_VALUE} if nothing waits. */
+    synchronized long stallsIn() {
+        return isIdle() ? Long.MAX_VALUE : lastBegun + LONG_CALL - platform.nanoTime();
+    }
+
+    /** How many of so many items are worth claiming now. */
+    synchronized int room(int wanted) {
+        if (!isIdle()) {
+            return 0;
+        }
+        return isSlow() ? concurrency - working : wanted;
+    }
+
+    private synchronized boolean isSlow() {
+        return lastWasLong || (isFull() && platform.nanoTime() - lastBegun >= LONG_CALL);
+    }
+
+    /** Returns whether nobody would handle more of what there is at once. */
+    synchronized boolean isFull() {
+        return working == concurrency;
+    }
+
+    private boolean isIdle() {
+        return waiting.isEmpty() && overtaking.isEmpty();
+    }
+
+    /** Returns the crowd, if it is all that waits. */
+    synchronized Optional<String> crowdAlone() {
+        return overtaking.isEmpty() && !waiting.isEmpty() ? Optional.ofNullable(crowd) : Optional.empty();
+    }
+}

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cursor;
+
+import dev.fanout.Event;
+import dev.fanout.FanoutListener;
+import dev.fanout.Outcome;
+import dev.fanout.internal.await.WaiterRegistry;
+import dev.fanout.internal.delivery.DeliveryResult;
+import dev.fanout.internal.delivery.RetryTracker.Poison;
+import dev.fanout.internal.lag.RecentFailures;
+import dev.fanout.internal.runtime.HangListener;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.spi.Distances.Failed;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.LogRecord;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who hears of what becomes of a child's records in a partition: the listener of all, the log of changes, whoever waits for an
+ * event, and whoever asks what failed last.
+ */
+public final class CursorReporter implements HangListener {
+
+    private static final SafeLogger LOG = SafeLogger.of(CursorWorker.class);
+
+    private final int attachment;
+    private final String declared;
+    private final String child;
+    private final int partition;
+    private final FanoutListener listener;
+    private final WaiterRegistry waiterRegistry;
+    private final RecentFailures failed;
+    private final BiConsumer<String, String> strange;
+
+    private int failures;
+
+    CursorReporter(Attachment attachment, int partition, CursorContext node) {
+        this(attachment, partition, node.listener(), node.waiterRegistry(), node.recentFailures(), node.strange());
+    }
+
+    public CursorReporter(
+            Attachment attachment,
+            int partition,
+            FanoutListener listener,
+            WaiterRegistry waiterRegistry,
+            RecentFailures failed,
+            BiConsumer<String, String> strange) {
+        this.attachment = attachment.no();
+        this.declared = attachment.declared();
+        this.child = attachment.child();
+        this.partition = partition;
+        this.listener = listener;
+        this.waiterRegistry = waiterRegistry;
+        this.failed = failed;
+        this.strange = strange;
+    }
+
+    /** How often it failed since all went well. */
+    int failures() {
+        return failures;
+    }
+
+    /** A step is written. */
+    void written(Advance step, List<LogRecord> acknowledged) {
+        List<Event> events = acknowledged.stream().map(LogRecord::event).toList();
+        waiterRegistry.applied(child, events);
+        if (!events.isEmpty()) {
+            listener.acknowledged(child, partition, events);
+        }
+        Counts now = step.to().counts().minus(step.from().counts());
+        listener.delivered(child, partition, now.applied(), now.gated(), now.skipped(), now.filtered());
+        if (now.lost() > 0) {
+            LOG.warn(
+                    "child={} partition={} lost={} records had been removed before the child got them;"
+                            + " it is marked as in need of a rebuild",
+                    child,
+                    partition,
+                    now.lost());
+            if (step.attachment().target().isPresent()) {
+                LOG.warn(
+                        "child={} publishes to a stream, which those records never reach: all children below it are marked"
+                                + " as in need of a rebuild, too",
+                        child);
+            }
+            listener.lost(child, partition, now.lost());
+        }
+    }
+
+    /** An attempt failed, and the next comes after a pause. The cause's own text may fail, too. */
+    void failed(Outcome refusal, long position, Duration pause) {
+        failures++;
+        String why = DeliveryResult.why(refusal);
+        failed.add(new Failed(attachment, partition, why));
+        if (failures == 1) {
+            warnThrottled(
+                    "failed a delivery",
+                    "child={} partition={} position={} delivery failed and will be tried again: {}",
+                    child,
+                    partition,
+                    position,
+                    why);
+        }
+        if (refusal instanceof Outcome.Unknown unknown) {
+            strange.accept(declared, unknown.why());
+        }
+        Throwable cause = refusal instanceof Outcome.Failed failed ? failed.cause() : null;
+        listener.failed(child, partition, failures, cause, pause);
+    }
+
+    /** The step itself failed, and not the child: whoever runs it says so in the log, and tries again. */
+    void stepFailed(RuntimeException cause) {
+        failed.add(new Failed(attachment, partition, DeliveryResult.why(Outcome.failed(cause))));
+    }
+
+    /** A call does not return, interrupted or not: it is for people to say what is to become of it. */
+    @Override
+    public void hangs(Duration elapsed) {
+        LOG.warn(
+                "child={} partition={} elapsed={} a call of its projection or filter was interrupted and does not return;"
+                        + " the partition stands still until it does: see the thread dump for where, and"
+                        + " restart the process if it never will",
+                child,
+                partition,
+                elapsed);
+        failed.add(
+                new Failed(attachment, partition, "a call was interrupted after " + elapsed + " and does not return"));
+        listener.hanging(child, partition, elapsed);
+    }
+
+    /** A call that was reported has returned after all. */
+    @Override
+    public void returned(Duration elapsed) {
+        LOG.warn(
+                "child={} partition={} elapsed={} the call returned, and the partition goes on",
+                child,
+                partition,
+                elapsed);
+    }
+
+    /** A slab was too much to read. */
+    void unreadable(long position, int records, Throwable cause) {
+        LOG.warn(
+                "child={} partition={} position={}: a slab can't be read, reading less records={}",
+                child,
+                partition,
+                position,
+                records,
+                cause);
+    }
+
+    /** Nothing fails any more. */
+    void flows() {
+        if (failures > 0) {
+            warnThrottled(
+                    "delivers again",
+                    "child={} partition={} delivers again after attempts={}",
+                    child,
+                    partition,
+                    failures);
+            failures = 0;
+        }
+    }
+
+    private void warnThrottled(String what, String format, @Nullable Object... arguments) {
+        failed.warnings().warn(LOG, "child=" + child + " " + what, format, arguments);
+    }
+
+    /** Entities are set aside, durably. */
+    void parked(List<Poison> parked) {
+        for (Poison one : parked) {
+            LogRecord record = one.record();
+            String why = DeliveryResult.why(one.refusal());
+            warnThrottled(
+                    "parked an entity, see children().parked(..)",
+                    "child={} partition={} parked {} at version={} after attempts={}: {}",
+                    child,
+                    partition,
+                    record.event().entity(),
+                    record.event().version(),
+                    one.attempts(),
+                    why);
+            failed.add(new Failed(attachment, partition, why));
+            listener.parked(child, partition, record.event(), why);
+            waiterRegistry.parked(child, record.event().entity());
+        }
+    }
+}

@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cursor;
+
+import dev.fanout.Outcome;
+import dev.fanout.internal.delivery.Checkpointer;
+import dev.fanout.internal.delivery.CursorState;
+import dev.fanout.internal.delivery.Delivery;
+import dev.fanout.internal.delivery.Delivery.Handed;
+import dev.fanout.internal.delivery.DeliveryResult;
+import dev.fanout.internal.delivery.Disposition;
+import dev.fanout.internal.delivery.FilterRunner;
+import dev.fanout.internal.delivery.SlabPlan;
+import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.SlabSizer;
+import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Blocked;
+import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.spi.Cursors.Freed;
+import dev.fanout.spi.Cursors.Gate;
+import dev.fanout.spi.Cursors.Parking;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Parked;
+import dev.fanout.spi.Parked.Request;
+import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.Platform;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out what people ask for parked events, a page at a time, within the loop of the partition's owner: what the cursor comes to
+ * between two pages queues up behind what is left.
+ *
+ * <p>States of an entity: parked → asked for → replayed in order: flowing if all of it went well, otherwise parked again with
+ * the new cause, and without what was acknowledged.
+ *
+ * @param <T> the transaction handle of the store
+ */
+final class ParkedRedelivery<T> {
+
+    private final Attachment attachment;
+    private final int partition;
+    private final Parked parked;
+    private final ChildRuntime<T> childRuntime;
+    private final FilterRunner filterRunner;
+    private final Delivery<T> delivery;
+    private final SlabSizer slabSizer;
+    private final Platform platform;
+    private final CursorState<T> cursorState;
+    private final BiConsumer<Advance, List<LogRecord>> written;
+
+    /**
+     * Makes the replay of a partition.
+     *
+     * @param slabSizer how much a page is
+     * @param platform the clock
+     * @param written hears of each step written and of the events that it acknowledged
+     */
+    ParkedRedelivery(
+            Attachment attachment,
+            int partition,
+            Parked parked,
+            ChildRuntime<T> childRuntime,
+            FilterRunner filterRunner,
+            Delivery<T> delivery,
+            SlabSizer slabSizer,
+            Platform platform,
+            CursorState<T> cursorState,
+            BiConsumer<Advance, List<LogRecord>> written) {
+        this.attachment = attachment;
+        this.partition = partition;
+        this.parked = parked;
+        this.childRuntime = childRuntime;
+        this.filterRunner = filterRunner;
+        this.delivery = delivery;
+        this.slabSizer = slabSizer;
+        this.platform = platform;
+        this.cursorState = cursorState;
+        this.written = written;
+    }
+
+    /**
+     * What a page came to.
+     *
+     * @param worked whether anything was asked for, so that there may be more
+     * @param refusal what the projection refused with, if it did
+     */
+    record Page(boolean worked, Optional<Outcome> refusal) {
+
+        private static final Page NONE = new Page(false, Optional.empty());
+        private static final Page DONE = new Page(true, Optional.empty());
+    }
+
+    /** How many records are parked, between the cursor and the first position that the log still holds. */
+    long parkedUpTo(long first) {
+        long at = cursorState.at().position();
+        return first > at ? parked.count(attachment, partition, at, first) : 0;
+    }
+
+    /** Does one page of the oldest request. */
+    Page next() throws Exception {
+        List<Request> requests = parked.requests(attachment, partition, 1);
+        if (requests.isEmpty()) {
+            return Page.NONE;
+        }
+        long begun = platform.nanoTime();
+        Request request = requests.get(0);
+        long entity = request.entityNo();
+        List<LogRecord> events = parked.events(attachment, entity, slabSizer.records(), slabSizer.bytes());
+        if (events.isEmpty()) {
+            write(freeing(new Freed(entity, Long.MAX_VALUE, true)), Counts.NONE, Map.of(), List.of());
+            return Page.DONE;
+        }
+        boolean isGivenUp =
+                request.wish() == Wish.DISCARD && events.get(0).event().version() <= request.upTo();
+        Page page = isGivenUp ? discard(request, events) : deliver(request, events);
+        slabSizer.took(events.size(), platform.nanoTime() - begun);
+        return page;
+    }
+
+    private Page discard(Request request, List<LogRecord> events) {
+        List<LogRecord> meant = events.stream()
+                .filter(event -> event.event().version() <= request.upTo())
+                .toList();
+        long last = meant.get(meant.size() - 1).event().version();
+        long passed = meant.stream().filter(this::isPassed).count();
+        Counts counts = new Counts(0, 0, 0, 0, -passed, passed, 0);
+        write(freeing(new Freed(request.entityNo(), last, false)), counts, Map.of(), List.of());
+        meant.stream()
+                .filter(event -> !isPassed(event))
+                .forEach(event -> cursorState.settleAhead(event.position(), Disposition.DISCARDED));
+        return Page.DONE;
+    }
+
+    private Page deliver(Request request, List<LogRecord> events) throws Exception {
+        long entity = request.entityNo();
+        Gate gate = new Gate(cursorState.gate(entity).version(), false);
+        Shown shown = sift(events);
+        SlabPlan plan = new SlabPlan(shown.events(), shown.filtered(), Map.of(entity, gate), record -> false, false);
+        PageSteps steps = new PageSteps(request, events, plan);
+        Outcome refusal = shown.failure();
+        if (!plan.due().isEmpty()) {
+            Outcome refused = hand(plan, plan.due(), steps);
+            refusal = refused == null ? refusal : refused;
+        }
+        steps.finish(refusal);
+        return new Page(true, Optional.ofNullable(refusal));
+    }
+
+    /** What was good before a refused event, and went with its transaction, is handed over again: the refused one is to blame. */
+    private @Nullable Outcome hand(SlabPlan plan, List<Due> events, PageSteps steps) throws Exception {
+        Outcome refusal = null;
+        for (Handed group : delivery.hand(plan, events, steps)) {
+            Outcome refused = group.deliveryResult().refusal();
+            int good = group.deliveryResult().acknowledged();
+            if (refused != null && good > 0 && !plan.isSettled(group.events().get(0))) {
+                Outcome earlier = hand(plan, group.events().subList(0, good), steps);
+                refused = earlier == null ? refused : earlier;
+            }
+            refusal = refusal == null ? refused : refusal;
+        }
+        return refusal;
+    }
+
+    /**
+     * What the child's filter says of parked events: it may be what failed, and events that queued up were never shown to it.
+     *
+     * @param events those before the first that it fails for
+     * @param filtered those of them that it keeps out, by position
+     * @param failure what it failed with
+     */
+    private record Shown(
+            List<LogRecord> events,
+            Map<Long, Disposition> filtered,
+            @Nullable Outcome failure) {}
+
+    private Shown sift(List<LogRecord> events) {
+        Map<Long, Disposition> filtered = new HashMap<>();
+        return filterRunner.sift(events, filtered, Set.of()).failures().stream()
+                .findFirst()
+                .map(failed -> new Shown(events.subList(0, failed.index()), filtered, failed.refusal()))
+                .orElseGet(() -> new Shown(events, filtered, null));
+    }
+
+    private static Parking freeing(Freed freed) {
+        return new Parking(List.of(), List.of(), List.of(freed));
+    }
+
+    private void write(Parking parking, Counts counts, Map<Long, Long> gates, List<LogRecord> acknowledged) {
+        Advance step =
+                cursorState.step(cursorState.at().position(), counts, gates, parking, List.of(), Optional.empty());
+        cursorState.write(step);
+        written.accept(step, acknowledged);
+    }
+
+    /** The cursor counts a record when it passes it; one that was parked ahead of it is not counted as parked yet. */
+    private boolean isPassed(LogRecord record) {
+        return record.position() < cursorState.at().position();
+    }
+
+    /** The steps of one page: all that is settled from its beginning is no longer parked. */
+    private final class PageSteps implements Checkpointer {
+        private final Request request;
+        private final long entity;
+        private final List<LogRecord> events;
+        private final SlabPlan plan;
+        private int freed;
+
+        PageSteps(Request request, List<LogRecord> events, SlabPlan plan) {
+            this.request = request;
+            this.entity = request.entityNo();
+            this.events = events;
+            this.plan = plan;
+        }
+
+        @Override
+        public void prepare() {
+            cursorState.at();
+            cursorState.gate(entity);
+        }
+
+        @Override
+        public Advance next() {
+            return step(List.of());
+        }
+
+        private Advance step(List<Blocked> blocked) {
+            int settled = plan.settledFromStart();
+            List<Freed> done = settled == freed
+                    ? List.of()
+                    : List.of(new Freed(entity, events.get(settled - 1).event().version(), false));
+            return cursorState.step(
+                    cursorState.at().position(),
+                    counts(settled),
+                    plan.gates(),
+                    new Parking(blocked, List.of(), done),
+                    childRuntime.forwarded(plan.acknowledged()),
+                    Optional.empty());
+        }
+
+        private Counts counts(int settled) {
+            Counts counts = Counts.NONE;
+            for (int i = freed; i < settled; i++) {
+                if (isPassed(events.get(i))) {
+                    counts = counts.plus(plan.disposition(i).asCounts()).plus(new Counts(0, 0, 0, 0, -1, 0, 0));
+                }
+            }
+            return counts;
+        }
+
+        @Override
+        public void written(Advance step) {
+            List<LogRecord> acknowledged = plan.acknowledged();
+            int settled = plan.settledFromStart();
+            for (int i = freed; i < settled; i++) {
+                if (!isPassed(events.get(i))) {
+                    cursorState.settleAhead(events.get(i).position(), plan.disposition(i));
+                }
+            }
+            freed = settled;
+            plan.wrote();
+            cursorState.written(step);
+            written.accept(step, acknowledged);
+        }
+
+        private Blocked blocked(LogRecord refused, Outcome why) {
+            return new Blocked(entity, refused.event().version(), DeliveryResult.why(why), 1, request.asks());
+        }
+
+        /** A request whose event was refused is answered, but for one that is only to be tried later. */
+        void finish(@Nullable Outcome refusal) {
+            int settled = plan.settledFromStart();
+            List<Blocked> blocked = refusal == null || DeliveryResult.isForAll(refusal)
+                    ? List.of()
+                    : List.of(blocked(events.get(settled), refusal));
+            if (settled > freed || !blocked.isEmpty()) {
+                Advance step = step(blocked);
+                cursorState.writeOnly(step);
+                written(step);
+            }
+        }
+    }
+}

@@ -1,0 +1,505 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.engine;
+
+import dev.fanout.Append;
+import dev.fanout.ClosedException;
+import dev.fanout.FanoutListener;
+import dev.fanout.FanoutListener.WakeSource;
+import dev.fanout.StartRefusedException;
+import dev.fanout.Status;
+import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.append.Routes;
+import dev.fanout.internal.cluster.NodeCapabilities;
+import dev.fanout.internal.consumer.Consumers;
+import dev.fanout.internal.lag.LagMonitor;
+import dev.fanout.internal.lag.StarvationPublisher;
+import dev.fanout.internal.runtime.AsyncCalls;
+import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.OutageTracker;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.internal.topology.Declarations;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.spi.Declaration;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Platform;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One engine on one store: opens the store, at once or as soon as the database is there, and runs a node when asked to.
+ *
+ * <p>States: built (appends) → started (appends and runs) → built again, or closed. While the database can't be reached the engine waits
+ * and the host goes on.
+ *
+ * @param <T> the transaction handle of the store
+ */
+public final class Engine<T> {
+
+    private static final SafeLogger LOG = SafeLogger.of(Engine.class);
+
+    /** How long building waits for a database that answers, and may have a schema to bring up. */
+    private static final Duration OPEN = Duration.ofSeconds(30);
+
+    /** How long starting waits for an answer. */
+    private static final Duration START = Duration.ofSeconds(10);
+
+    /** What giving leases back may take beyond the time that closing was given. */
+    static final Duration PARTING = Duration.ofSeconds(1);
+
+    private final Store<T> store;
+    private final EngineConfig<T> engineConfig;
+    private final ChildRegistry<T> childRegistry;
+    private final NodeCapabilities nodeCapabilities;
+    private final Declaration declaration;
+    private final Platform platform;
+    private final OutageTracker outageTracker;
+    private final NotificationRouter notificationRouter;
+    private final LayoutCache<T> layoutCache;
+    private final LagMonitor lagMonitor;
+    private final Consumers consumers;
+    private final WorkerRunner opening;
+
+    private volatile @Nullable StartRefusedException refusal;
+    private volatile @Nullable LocalNode<T> running;
+    private boolean started;
+    private boolean restarting;
+    private @Nullable CompletableFuture<Boolean> closing;
+
+    /**
+     * Makes an engine, and opens the store if the database is there.
+     *
+     * @param store the store
+     * @param engineConfig what it is made of
+     * @throws StartRefusedException if another engine has the store, or the declarations don't fit the database
+     */
+    public Engine(Store<T> store, EngineConfig<T> engineConfig) {
+        store.take();
+        this.store = store;
+        this.engineConfig = engineConfig;
+        this.childRegistry = new ChildRegistry<>(engineConfig.children());
+        this.nodeCapabilities = new NodeCapabilities(
+                childRegistry, engineConfig.instanceFilters().keySet(), store.queues());
+        this.layoutCache = new LayoutCache<>(store, engineConfig);
+        this.platform = store.platform();
+        this.notificationRouter = new NotificationRouter(store);
+        this.declaration = Declarations.declaration(engineConfig, platform);
+        FanoutListener listener = engineConfig.listener();
+        StarvationPublisher starvationPublisher = new StarvationPublisher(store);
+        this.lagMonitor = new LagMonitor(
+                store.distances(),
+                childRegistry::sees,
+                notificationRouter::isLost,
+                engineConfig.lagLimits(),
+                engineConfig.settings(),
+                platform,
+                listener,
+                engineConfig.warnings(),
+                starvationPublisher);
+        Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
+        this.outageTracker = new OutageTracker(platform, backoff, listener);
+        this.opening = new WorkerRunner(platform, new Opening(), outageTracker);
+        this.consumers = new Consumers(
+                store,
+                engineConfig.settings(),
+                listener,
+                engineConfig.lagLimits().late(),
+                engineConfig.warnings(),
+                childRegistry::declaresQueue,
+                starvationPublisher,
+                outageTracker);
+        notificationRouter.waiterRegistry().tell(consumers::filled);
+        openOrKeepTrying();
+    }
+
+    private void openOrKeepTrying() {
+        try {
+            attempt(this::open, OPEN);
+        } catch (RuntimeException refused) {
+            // nobody gets an engine to close
+            platform.shutdown(Duration.ZERO);
+            store.close();
+            throw refused;
+        }
+    }
+
+    /**
+     * Tries once, and in the background from then on if the database can't be reached. One that is silent, or a pool that
+     * waits for it, keeps nobody for longer than it has patience: the attempt goes on alone.
+     */
+    private void attempt(Runnable action, Duration patience) {
+        CompletableFuture<Boolean> attempt = AsyncCalls.begin(platform, () -> {
+            action.run();
+            return true;
+        });
+        if (!platform.await(attempt, patience.toNanos())) {
+            outageTracker.silent();
+            CompletableFuture<Boolean> unused = attempt.whenComplete((done, failure) -> opening.signal());
+            return;
+        }
+        try {
+            attempt.getNow(true);
+        } catch (CompletionException failed) {
+            settle(failed);
+        }
+    }
+
+    private void settle(CompletionException failed) {
+        if (failed.getCause() instanceof StoreUnavailableException down) {
+            opening.signalAfter(outageTracker.failed("open", outageTracker.over(), down));
+        } else {
+            throw failed.getCause() instanceof RuntimeException failure ? failure : failed;
+        }
+    }
+
+    private void open() {
+        layoutCache.opened(store.open(declaration));
+        consumers.opened();
+    }
+
+    /** Opens the store in the background, then starts what was asked for meanwhile. */
+    private final class Opening implements Worker {
+
+        @Override
+        public NextStep step() {
+            try {
+                if (!layoutCache.isOpen() && refusal == null) {
+                    open();
+                }
+                runIfDue();
+            } catch (StartRefusedException refused) {
+                LOG.error("the engine does not start: {}", refused.getMessage());
+                refusal = refused;
+            }
+            return NextStep.ON_SIGNAL;
+        }
+
+        @Override
+        public String name() {
+            return "open";
+        }
+    }
+
+    /**
+     * Runs relays and cursors from now on; as soon as the database is there, if it isn't.
+     *
+     * @throws StartRefusedException if the store refused to open in the meantime, or this process may not run
+     */
+    public void start() {
+        if (begins()) {
+            try {
+                attempt(this::runIfDue, START);
+            } catch (StartRefusedException refused) {
+                startAgain();
+                throw refused;
+            }
+        }
+    }
+
+    private synchronized boolean begins() {
+        if (closing != null) {
+            throw new ClosedException(null);
+        }
+        StartRefusedException refused = refusal;
+        if (refused != null) {
+            throw refused;
+        }
+        boolean begins = !started;
+        started = true;
+        return begins && layoutCache.isOpen();
+    }
+
+    private synchronized void startAgain() {
+        started = false;
+    }
+
+    /** MUST ask the store outside the lock: whoever closes needs the lock, and does not wait for a silent database. */
+    private void runIfDue() {
+        if (isDue()) {
+            store.checkMayRun();
+            nodeCapabilities.look();
+            layoutCache.now(null).ifPresent(this::run);
+        }
+    }
+
+    private synchronized boolean isDue() {
+        return layoutCache.isOpen() && started && closing == null && running == null;
+    }
+
+    private synchronized void run(Layout layout) {
+        if (isDue()) {
+            LocalNode<T> node = new LocalNode<>(
+                    store,
+                    engineConfig,
+                    childRegistry,
+                    nodeCapabilities,
+                    layout,
+                    outageTracker,
+                    notificationRouter.waiterRegistry(),
+                    lagMonitor,
+                    this::afterRestore);
+            running = node;
+            if (restarting) {
+                lagMonitor.reset();
+            }
+            node.start();
+            notificationRouter.handTo(node);
+            LOG.info(
+                    "fanout started node={} streams={} children={}",
+                    engineConfig.nodeName(),
+                    engineConfig.streams().size(),
+                    engineConfig.children().size());
+        }
+    }
+
+    /**
+     * Stops the node and keeps the engine open. A {@link #start()} during this call takes effect when the node has stopped.
+     *
+     * @param timeout how long running steps may take
+     * @return whether all had ended in time
+     * @throws IllegalStateException if it is called on an engine thread
+     */
+    public boolean stop(Duration timeout) {
+        requireOutside("stop");
+        long deadline = platform.nanoTime() + AsyncCalls.nanos(timeout);
+        LocalNode<T> node = withdrawStart();
+        try {
+            return node == null || node.stop(deadline, () -> {});
+        } finally {
+            forget(node);
+        }
+    }
+
+    private synchronized @Nullable LocalNode<T> withdrawStart() {
+        started = false;
+        return running;
+    }
+
+    private synchronized void forget(@Nullable LocalNode<T> node) {
+        if (node != null && running == node && node.isStopped() && closing == null) {
+            running = null;
+            restarting = true;
+            notificationRouter.detach();
+            layoutCache.outdated();
+            if (started) {
+                opening.signal();
+            }
+            LOG.info("fanout stopped node={}", engineConfig.nodeName());
+        }
+    }
+
+    private void requireOutside(String method) {
+        if (platform.isInside()) {
+            throw new IllegalStateException(method
+                    + "() was called by code that the engine is calling (a projection, a filter"
+                    + " or a listener), and would wait for itself: call it on a thread of the application's");
+        }
+    }
+
+    /**
+     * Stops everything, in order: no new work, running steps to their end, leases back, connections, threads. Whoever comes
+     * second waits for the first.
+     *
+     * @param timeout how long running steps may take
+     * @return whether all had ended in time
+     * @throws IllegalStateException if it is called from within
+     */
+    public boolean close(Duration timeout) {
+        requireOutside("close");
+        long nanos = AsyncCalls.nanos(timeout);
+        CompletableFuture<Boolean> end = new CompletableFuture<>();
+        CompletableFuture<Boolean> first = closing(end);
+        if (first != end) {
+            return platform.await(first, nanos) && first.getNow(false);
+        }
+        boolean inTime = false;
+        try {
+            inTime = closeBy(platform.nanoTime() + nanos);
+        } finally {
+            end.complete(inTime);
+        }
+        return inTime;
+    }
+
+    private synchronized CompletableFuture<Boolean> closing(CompletableFuture<Boolean> end) {
+        CompletableFuture<Boolean> first = closing == null ? end : closing;
+        closing = first;
+        return first;
+    }
+
+    private boolean closeBy(long deadline) {
+        // nobody makes one any more
+        LocalNode<T> node = running;
+        Future<Void> opener = opening.stop();
+        // MUST NOT wait for them first: the node would take new work meanwhile, and have no time left to hand over
+        consumers.end();
+        boolean inTime = node == null || node.stop(deadline, store.wakes()::stop);
+        inTime &= consumers.stop(deadline);
+        long left = Math.max(deadline - platform.nanoTime(), PARTING.toNanos());
+        inTime &= platform.shutdown(inTime ? Duration.ofNanos(left) : Duration.ZERO);
+        inTime &= opener.isDone();
+        store.close();
+        engineConfig.warnings().flushAll();
+        if (node != null) {
+            LOG.info("fanout stopped node={} inTime={}", engineConfig.nodeName(), inTime);
+        }
+        return inTime;
+    }
+
+    /**
+     * Returns where events go, read through the application's transaction where the store is not open yet.
+     *
+     * @param tx the application's transaction
+     * @param batch what is to be appended
+     * @return the routes
+     * @throws dev.fanout.FanoutException if they can't be known yet
+     */
+    public Routes routes(T tx, List<Append> batch) {
+        StartRefusedException refused = refusal;
+        if (refused != null && !layoutCache.isOpen()) {
+            throw refused;
+        }
+        return layoutCache.routes(tx, running, batch);
+    }
+
+    /** {@return the layout, or empty before the store was opened} */
+    public Optional<Layout> layout() {
+        return layoutCache.now(running);
+    }
+
+    /** {@return the declarations} */
+    public ChildRegistry<T> childRegistry() {
+        return childRegistry;
+    }
+
+    /**
+     * Drops everything that this process has cached of stored data: the layout and routes, claimed events, queue lines, and the
+     * node's workers with their log batches, gates and queue subscriptions. Does not wait for running deliveries.
+     *
+     * <p>Other processes learn of a restore from the database: a node from its survey, a consumer from its next claim
+     * ({@link dev.fanout.spi.Claims#generation()}), and a process that only appends from its periodic read of the layout.
+     */
+    public void invalidateCaches() {
+        layoutCache.invalidate();
+        consumers.invalidateCaches();
+        LocalNode<T> node = running;
+        if (node != null) {
+            node.invalidateCaches();
+        }
+    }
+
+    /** Begins a new incarnation at an operator's request. A running node follows up when its survey shows the incarnation. */
+    public void restored() {
+        requireOpen().attachments().restored("told by an operator", true);
+        if (running == null) {
+            afterRestore();
+        } else {
+            invalidateCaches();
+        }
+    }
+
+    /** Registers the declarations again, as a restart would: the backup may be older than a stream or a child. */
+    private void afterRestore() {
+        invalidateCaches();
+        try {
+            layoutCache.opened(store.open(declaration));
+        } catch (StartRefusedException refused) {
+            LOG.error("the restored database does not fit this process's declarations: {}", refused.getMessage());
+        }
+    }
+
+    /** Tells this node that children came or went. */
+    public void changed() {
+        layoutCache.outdated();
+        LocalNode<T> node = running;
+        if (node != null) {
+            node.changed();
+        }
+    }
+
+    /**
+     * Returns the store.
+     *
+     * @return the store, which has been opened
+     * @throws StoreUnavailableException if it has not
+     * @throws ClosedException if the engine is closed, or closing
+     */
+    public Store<T> requireOpen() {
+        checkNotClosed();
+        StartRefusedException refused = refusal;
+        if (refused != null) {
+            throw refused;
+        }
+        if (!layoutCache.isOpen()) {
+            throw new StoreUnavailableException("the store has not been opened yet", null);
+        }
+        return store;
+    }
+
+    public synchronized void checkNotClosed() {
+        if (closing != null) {
+            throw new ClosedException(null);
+        }
+    }
+
+    /**
+     * Tells this process's relay that it will soon find rows, or that it does.
+     *
+     * @param committed whether they are known to be committed
+     */
+    public void appended(boolean committed) {
+        LocalNode<T> node = running;
+        if (node == null) {
+            return;
+        }
+        if (committed) {
+            node.appended(WakeSource.LOCAL);
+        } else {
+            node.hinted();
+        }
+    }
+
+    /** {@return how far everything is at this moment} */
+    public Status status() {
+        requireOpen();
+        return lagMonitor.read();
+    }
+
+    /** {@return what this process can run} */
+    public NodeCapabilities nodeCapabilities() {
+        return nodeCapabilities;
+    }
+
+    /** {@return whether it takes part in publishing and delivering} */
+    public boolean isRunning() {
+        return running != null;
+    }
+
+    /** {@return what works off queues here} */
+    public Consumers consumers() {
+        return consumers;
+    }
+
+    public NotificationRouter notificationRouter() {
+        return notificationRouter;
+    }
+
+    /** {@return the store} */
+    public Store<T> store() {
+        return store;
+    }
+
+    /** {@return the parts} */
+    public EngineConfig<T> engineConfig() {
+        return engineConfig;
+    }
+}

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.engine;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Codec;
+import dev.fanout.Event;
+import dev.fanout.FanoutInterceptor;
+import dev.fanout.FanoutListener;
+import dev.fanout.LagLimits;
+import dev.fanout.Payload;
+import dev.fanout.Settings;
+import dev.fanout.StartRefusedException;
+import dev.fanout.StreamSpec;
+import dev.fanout.internal.append.Interceptors;
+import dev.fanout.internal.json.Codecs;
+import dev.fanout.internal.log.MemoryBudget;
+import dev.fanout.internal.runtime.GuardedListener;
+import dev.fanout.internal.runtime.WarningThrottle;
+import dev.fanout.internal.topology.ChildValidator;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.internal.topology.StreamTreeValidator;
+import dev.fanout.spi.Limits;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects declarations and checks them against each other.
+ *
+ * @param <T> the transaction handle of the store
+ */
+public final class EngineBuilder<T> {
+
+    private final Store<T> store;
+
+    private final Map<String, StreamSpec> streams = new LinkedHashMap<>();
+    private final Map<String, ChildSpec<T>> children = new LinkedHashMap<>();
+    private final Map<String, Predicate<Event>> filters = new LinkedHashMap<>();
+    private final Map<String, Function<Payload, Predicate<Event>>> instanceFilters = new LinkedHashMap<>();
+    private final List<FanoutListener> addedListeners = new ArrayList<>();
+    private final List<FanoutInterceptor> interceptors = new ArrayList<>();
+    private Settings settings = Settings.defaults();
+    private LagLimits lagLimits = LagLimits.defaults();
+    private @Nullable Codec codec;
+    private FanoutListener listener = new FanoutListener() {};
+    private @Nullable String nodeName;
+
+    /**
+     * Begins.
+     *
+     * @param store the store
+     */
+    public EngineBuilder(Store<T> store) {
+        this.store = store;
+    }
+
+    /**
+     * Adds a stream.
+     *
+     * @param stream the stream
+     */
+    public void add(StreamSpec stream) {
+        StreamSpec other = streams.putIfAbsent(stream.name(), stream);
+        if (other != null) {
+            throw new StartRefusedException(
+                    "two streams are named '" + stream.name() + "': " + other + " and " + stream);
+        }
+    }
+
+    /**
+     * Adds a child.
+     *
+     * @param child the child
+     */
+    public void add(ChildSpec<T> child) {
+        checkComplete(child);
+        if (children.putIfAbsent(child.name(), child) != null) {
+            throw new StartRefusedException("two children are named '" + child.name()
+                    + "': the cursor is kept under the name, so each needs its own");
+        }
+    }
+
+    /**
+     * Registers a filter function.
+     *
+     * @param name its name
+     * @param passes the function
+     */
+    public void filter(String name, Predicate<Event> passes) {
+        if (filters.putIfAbsent(name, passes) != null) {
+            throw new StartRefusedException("two filter functions are named '" + name
+                    + "': children say by name which one they mean, so each needs its own");
+        }
+    }
+
+    /**
+     * Registers what makes filter functions of queues' instances.
+     *
+     * @param name its name
+     * @param maker makes a function from an instance's config
+     */
+    public void instanceFilter(String name, Function<Payload, Predicate<Event>> maker) {
+        if (instanceFilters.putIfAbsent(name, maker) != null) {
+            throw new StartRefusedException("two instance filters are named '" + name
+                    + "': instances say by name which one they mean, so each needs its own");
+        }
+    }
+
+    /**
+     * Sets the numbers.
+     *
+     * @param value the numbers
+     */
+    public void settings(Settings value) {
+        settings = value;
+    }
+
+    /**
+     * Sets what is late, and what is stuck.
+     *
+     * @param value the limits
+     */
+    public void lagLimits(LagLimits value) {
+        lagLimits = value;
+    }
+
+    /**
+     * Sets the codec.
+     *
+     * @param value the codec
+     */
+    public void codec(Codec value) {
+        codec = value;
+    }
+
+    /**
+     * Sets the listener.
+     *
+     * @param value the listener
+     */
+    public void listener(FanoutListener value) {
+        listener = value;
+    }
+
+    /**
+     * Adds a listener.
+     *
+     * @param value the listener
+     */
+    public void addListener(FanoutListener value) {
+        addedListeners.add(value);
+    }
+
+    /**
+     * Adds an interceptor.
+     *
+     * @param value the interceptor
+     */
+    public void interceptor(FanoutInterceptor value) {
+        interceptors.add(value);
+    }
+
+    /**
+     * Sets the node's name.
+     *
+     * @param value the name
+     */
+    public void nodeName(String value) {
+        nodeName = value;
+    }
+
+    /**
+     * Checks everything and makes the engine.
+     *
+     * @return the engine
+     */
+    public Engine<T> build() {
+        children.values().forEach(child -> ChildValidator.check(child, streams.values()));
+        children.values().forEach(this::checkRetention);
+        StreamTreeValidator.check(children.values());
+        streams.keySet().forEach(this::checkNumberOfChildren);
+        streams.values().forEach(this::checkFloor);
+        Codec chosen = codec != null ? codec : Codecs.detect();
+        String name = nodeName != null
+                ? nodeName
+                : "node-" + Long.toHexString(store.platform().random());
+        WarningThrottle warnings = new WarningThrottle(store.platform()::nanoTime);
+        EngineConfig<T> engineConfig = new EngineConfig<>(
+                List.copyOf(streams.values()),
+                List.copyOf(children.values()),
+                filters,
+                instanceFilters,
+                settings,
+                new MemoryBudget(settings),
+                lagLimits,
+                chosen,
+                GuardedListener.of(listener, addedListeners),
+                name,
+                warnings,
+                new Interceptors(interceptors, warnings));
+        children.values().forEach(engineConfig::childFilter);
+        return new Engine<>(store, engineConfig);
+    }
+
+    /**
+     * Checks that a child says all that it must.
+     *
+     * @param child the child
+     * @throws StartRefusedException if it does not
+     */
+    public static void checkComplete(ChildSpec<?> child) {
+        if (child.kind() == null) {
+            throw new StartRefusedException("child '" + child.name() + "' drives nothing: give it a projection(..),"
+                    + " selfGated(..), transactional(..), stream(..) or queue()");
+        }
+        if (child.stream() == null) {
+            throw new StartRefusedException("child '" + child.name() + "' hangs on no stream: name one with of(..)");
+        }
+    }
+
+    private void checkNumberOfChildren(String stream) {
+        long count = children.values().stream()
+                .filter(child -> stream.equals(child.stream()))
+                .count();
+        Limits.checkChildren(stream, count);
+    }
+
+    private void checkFloor(StreamSpec stream) {
+        Duration declared = stream.retention();
+        Duration retention = declared == null ? settings.streamRetention() : declared;
+        if (retention.compareTo(settings.retentionFloor()) < 0) {
+            throw new StartRefusedException(
+                    "stream '" + stream.name() + "' keeps its records for " + retention
+                            + (declared == null ? " (Settings.streamRetention)" : "") + ", less than "
+                            + settings.retentionFloor()
+                            + " (Settings.retentionFloor): children that are restarted would lose records; keep them for longer");
+        }
+    }
+
+    private void checkRetention(ChildSpec<T> child) {
+        Duration retention = Objects.requireNonNull(streams.get(child.stream())).retention();
+        if (retention != null) {
+            Limits.checkRetention(String.valueOf(child.stream()), retention, child.name(), child.delay());
+        }
+    }
+}

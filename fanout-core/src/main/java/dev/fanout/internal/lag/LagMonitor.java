@@ -1,0 +1,327 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.lag;
+
+import dev.fanout.FanoutListener;
+import dev.fanout.LagLimits;
+import dev.fanout.Settings;
+import dev.fanout.Status;
+import dev.fanout.Status.Lag;
+import dev.fanout.Status.State;
+import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.WarningThrottle;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.spi.Distances;
+import dev.fanout.spi.Distances.Failed;
+import dev.fanout.spi.Distances.Lane;
+import dev.fanout.spi.Distances.Place;
+import dev.fanout.spi.Distances.Reading;
+import dev.fanout.spi.Platform;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Reads how far everything is, and judges each lag by what was read before. Whoever asks gets an answer ({@link #read}); on a running
+ * node it asks by itself, and tells once per change what has become of a lag. Each node judges everything, and not only what it runs: who
+ * stands still can't say so.
+ *
+ * <p>Two things are told apart. A lag is work that waits: a child's, against the head of its own partition. A relay's sign of life is that
+ * it looks, with or without work: one that has nothing to do is well, and one whose loop has ended is not, long before anybody appends.
+ *
+ * <p>Safe for use by many threads.
+ */
+public final class LagMonitor implements Worker {
+
+    private static final SafeLogger LOG = SafeLogger.of(LagMonitor.class);
+
+    /** Seldom enough to cost an idle engine next to nothing, and three times within the time that something may be late. */
+    private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(10);
+
+    /** How many of those that are stuck a line of the log names; the status has all. */
+    private static final int NAMED = 5;
+
+    private final Distances distances;
+    private final Predicate<Place> known;
+    private final ListenOutageDetector listenOutageDetector;
+    private final LagLimits limits;
+    private final Platform platform;
+    private final FanoutListener listener;
+    private final Duration interval;
+    private final long silent;
+    private final RecentFailures recentFailures;
+    private final ChildHostMonitor hosts;
+    private final StarvationPublisher starvationPublisher;
+    private final Duration leaseLength;
+    private final Map<String, LagTrend> trends = new HashMap<>();
+    private final Map<Integer, Long> signs = new HashMap<>();
+    private final Map<String, State> told = new HashMap<>();
+    private final Map<String, Stand> stands = new HashMap<>();
+
+    /** Where a cursor that has something before it stands, and since when at least. */
+    private record Stand(long position, long since) {}
+
+    /**
+     * Makes a monitor that has seen nothing.
+     *
+     * @param distances what to read
+     * @param known whether a child is this process's business
+     * @param cutOff whether this process lacks the connection that it listens on
+     * @param limits what is late, and what is stuck
+     * @param settings how often relays look and nodes tell of it
+     * @param platform the clock
+     * @param listener who hears of changes
+     * @param warnings the throttle whose summaries the monitor flushes
+     * @param starvationPublisher the reports of starved consumers
+     */
+    public LagMonitor(
+            Distances distances,
+            Predicate<Place> known,
+            BooleanSupplier cutOff,
+            LagLimits limits,
+            Settings settings,
+            Platform platform,
+            FanoutListener listener,
+            WarningThrottle warnings,
+            StarvationPublisher starvationPublisher) {
+        this.starvationPublisher = starvationPublisher;
+        this.recentFailures = new RecentFailures(warnings);
+        this.leaseLength = settings.leaseLength();
+        this.hosts = new ChildHostMonitor(leaseLength);
+        this.distances = distances;
+        this.known = known;
+        this.listenOutageDetector = new ListenOutageDetector(cutOff, limits.late());
+        this.limits = limits;
+        this.platform = platform;
+        this.listener = listener;
+        Duration third = limits.late().dividedBy(3);
+        this.interval = third.compareTo(LONGEST_INTERVAL) < 0 ? third : LONGEST_INTERVAL;
+        this.silent = limits.late()
+                .plus(settings.pollInterval())
+                .plus(settings.heartbeatInterval())
+                .toNanos();
+    }
+
+    /** {@return where failures are noted that others should see} */
+    public RecentFailures recentFailures() {
+        return recentFailures;
+    }
+
+    /** Forgets earlier readings, so that the time for which the node was stopped does not count as a stall. */
+    public synchronized void reset() {
+        trends.clear();
+        signs.clear();
+        stands.clear();
+        hosts.reset();
+    }
+
+    @Override
+    public String name() {
+        return "lag";
+    }
+
+    /**
+     * Outages are told by those who work: one who only looks now and then would notice their end late, and keep it from being
+     * told.
+     */
+    @Override
+    public NextStep step() {
+        recentFailures.warnings().flush();
+        try {
+            look();
+            return NextStep.after(interval);
+        } catch (StoreUnavailableException down) {
+            return NextStep.idleFor(interval);
+        }
+    }
+
+    private void look() {
+        List<Failed> news = recentFailures.news();
+        if (!news.isEmpty()) {
+            distances.failed(news);
+            recentFailures.stored(news);
+        }
+        Status status = read();
+        starvationPublisher.clearExpired(platform.nanoTime());
+        Map<String, Lag> lags = lags(status.lanes(), status.children());
+        tellOver(lags.keySet());
+        Map<String, Lag> stuck = new TreeMap<>();
+        Map<String, Lag> moving = new TreeMap<>();
+        lags.forEach((resource, lag) -> {
+            State before = told.put(resource, lag.state());
+            if (lag.state() == (before == null ? State.OK : before)) {
+                return;
+            }
+            if (lag.state() == State.STUCK) {
+                stuck.put(resource, lag);
+            } else if (before == State.STUCK) {
+                moving.put(resource, lag);
+            }
+            listener.lagChanged(resource, lag);
+        });
+        warn("nobody works on them, or too slowly: stuck={} {}", stuck);
+        warn("no longer stuck={} {}", moving);
+    }
+
+    /** What is no more is late no more: whoever was told of it would wait for its end for ever. */
+    private void tellOver(Set<String> there) {
+        told.forEach((resource, state) -> {
+            if (state != State.OK && !there.contains(resource)) {
+                listener.lagChanged(resource, new Lag(0, Duration.ZERO, State.OK));
+            }
+        });
+        told.keySet().retainAll(there);
+    }
+
+    /** One line for all, however many an outage has stopped. */
+    private static void warn(String text, Map<String, Lag> lags) {
+        if (!lags.isEmpty()) {
+            LOG.warn(
+                    text,
+                    lags.size(),
+                    lags.entrySet().stream().limit(NAMED).map(Object::toString).toList());
+        }
+    }
+
+    /**
+     * Reads and judges.
+     *
+     * @return how far everything is
+     */
+    public Status read() {
+        try {
+            return judge(distances.read());
+        } catch (StoreUnavailableException down) {
+            listenOutageDetector.outage();
+            throw down;
+        }
+    }
+
+    private synchronized Status judge(Reading reading) {
+        // not from before the reading: of two that ask at once, either may be answered first
+        long now = platform.nanoTime();
+        Set<String> stuck = new HashSet<>(hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now));
+        stuck.addAll(starvationPublisher.starved(reading.places(), now));
+        Status status = new Status(
+                reading.lanes().stream().map(lane -> judge(lane, now)).toList(),
+                reading.places().stream()
+                        .filter(known)
+                        .map(place -> judge(place, stuck, now))
+                        .toList(),
+                reading.historyFrom(),
+                listenOutageDetector.judge(now),
+                reading.places().stream()
+                        .filter(known.negate())
+                        .map(place -> judge(place, stuck, now))
+                        .toList());
+        Set<String> there = lags(status.lanes(), status.allChildren()).keySet();
+        trends.keySet().retainAll(there);
+        stands.keySet().retainAll(there);
+        return status;
+    }
+
+    /** A child that this process declares is exempt: the process may be about to start and deliver the backlog. */
+    private boolean isOverdue(Reading reading, String child) {
+        return reading.places().stream()
+                .anyMatch(place -> place.child().equals(child)
+                        && !known.test(place)
+                        && place.age().compareTo(leaseLength) > 0);
+    }
+
+    private Status.Lane judge(Lane lane, long now) {
+        State state = lagTrend(resource(lane.lane())).judge(now, lane.waiting(), lane.age());
+        return new Status.Lane(
+                lane.lane(),
+                new Lag(lane.waiting(), lane.age(), isAlive(lane, now) ? state : State.STUCK),
+                lane.silence(),
+                lane.asleep(),
+                lane.relay());
+    }
+
+    /** Where no node tells of a relay, silence begins with the last one that did, or with the first question. */
+    private boolean isAlive(Lane lane, long now) {
+        lane.silence().ifPresent(silence -> signs.put(lane.lane(), now - silence.toNanos()));
+        return now - signs.computeIfAbsent(lane.lane(), first -> now) < silent;
+    }
+
+    private Status.Child judge(Place place, Set<String> stuck, long now) {
+        Lag lag = lag(place, now);
+        Counts counts = place.cursor().counts();
+        return new Status.Child(
+                place.child(),
+                place.partition(),
+                place.head(),
+                place.cursor().position(),
+                counts.applied(),
+                counts.gated(),
+                counts.skipped(),
+                counts.filtered(),
+                counts.parked() + place.ofHistory().parked(),
+                counts.discarded(),
+                counts.lost(),
+                place.needsRebuild(),
+                stuck.contains(place.child()) ? new Lag(lag.events(), lag.age(), State.STUCK) : lag,
+                place.apply(),
+                place.failure(),
+                place.drill());
+    }
+
+    /**
+     * A partition's share of what a rebuild has left moves with the others, too. So whether its lag falls is judged by what it has examined
+     * itself.
+     */
+    private Lag lag(Place place, long now) {
+        Duration age = age(place, now);
+        long level = place.due() - place.ofHistory().examined();
+        State state = lagTrend(resource(place.child(), place.partition())).judge(now, level, age);
+        return new Lag(place.due() + place.ofHistory().unfilled(), age, state);
+    }
+
+    /**
+     * How late the first event is. A database whose clock was ahead has dated what came then, and all that followed, into the future: that
+     * is as late as the cursor has been seen standing before it.
+     */
+    private Duration age(Place place, long now) {
+        String resource = resource(place.child(), place.partition());
+        long position = place.cursor().position();
+        Stand known = stands.get(resource);
+        if (place.due() == 0) {
+            stands.remove(resource);
+        } else if (known == null || known.position() != position) {
+            stands.put(resource, new Stand(position, now));
+        } else if (now - known.since() > place.age().toNanos()) {
+            return Duration.ofNanos(now - known.since());
+        }
+        return place.age();
+    }
+
+    private LagTrend lagTrend(String resource) {
+        return trends.computeIfAbsent(resource, first -> new LagTrend(limits));
+    }
+
+    private static Map<String, Lag> lags(List<Status.Lane> lanes, List<Status.Child> children) {
+        return Stream.concat(
+                        lanes.stream().map(lane -> Map.entry(resource(lane.lane()), lane.lag())),
+                        children.stream()
+                                .map(child -> Map.entry(resource(child.child(), child.partition()), child.lag())))
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    }
+
+    private static String resource(int lane) {
+        return "lane/" + lane;
+    }
+
+    private static String resource(String child, int partition) {
+        return "child/" + child + "/" + partition;
+    }
+}

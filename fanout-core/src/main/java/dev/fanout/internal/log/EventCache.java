@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.log;
+
+import dev.fanout.Event;
+import dev.fanout.spi.Claims;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.UnreadableException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The events of items, read once for all instances that got them: an event that a thousand instances want is claimed a
+ * thousand times. An event changes only with the {@link #generation()}, which empties the cache. Safe for use by many threads.
+ */
+public final class EventCache {
+
+    /** What is kept of payloads: some thousand events of the usual size, and a small part of any heap. */
+    private static final long BYTES = 8L << 20;
+
+    /** What an event weighs besides its payload. */
+    private static final int OVERHEAD = 512;
+
+    private final Claims claims;
+    private final Map<Entry, LogRecord> kept = new LinkedHashMap<>(16, 0.75f, true);
+    private long bytes;
+    private long invalidations;
+    private long keptGeneration;
+
+    /** The tenant sequence of an event depends on the stream, so queues do not share entries. */
+    private record Entry(String queue, Key key) {}
+
+    /** An event by its entity and version. */
+    public record Key(long entityNo, long version) {
+
+        public static Key of(Claim claim) {
+            return new Key(claim.entityNo(), claim.version());
+        }
+    }
+
+    public EventCache(Claims claims) {
+        this.claims = claims;
+    }
+
+    /**
+     * The events of items. One that is not there any more is missing.
+     *
+     * @param events the events
+     * @param unreadable those that are there, and could not be given out
+     * @param others whether the store gave out any
+     */
+    public record Found(Map<Key, Event> events, Set<Key> unreadable, boolean others) {}
+
+    /** Drops all cached events, including those that are being read. */
+    public synchronized void invalidate() {
+        invalidations++;
+        generation();
+    }
+
+    /** Returns a counter that rises whenever data read earlier may be stale, and empties the cache if it has risen. */
+    public synchronized long generation() {
+        long now = invalidations + claims.generation();
+        if (now != keptGeneration) {
+            keptGeneration = now;
+            kept.clear();
+            bytes = 0;
+        }
+        return now;
+    }
+
+    /** Returns the events of items that were just claimed or listed. */
+    public Found of(String queue, List<Claim> items) {
+        long generation;
+        Set<Key> unreadable = new HashSet<>();
+        boolean others = false;
+        Map<Key, Event> events = new HashMap<>();
+        Map<Key, Claim> missing = new LinkedHashMap<>();
+        synchronized (this) {
+            generation = generation();
+            for (Claim item : items) {
+                Key key = Key.of(item);
+                LogRecord known = kept.get(new Entry(queue, key));
+                if (known == null) {
+                    missing.put(key, item);
+                } else {
+                    events.put(key, known.event());
+                }
+            }
+        }
+        if (!missing.isEmpty()) {
+            List<LogRecord> read = read(List.copyOf(missing.values()), unreadable);
+            read.forEach(record -> events.put(keep(queue, record, generation), record.event()));
+            others = !read.isEmpty();
+        }
+        return new Found(events, unreadable, others);
+    }
+
+    /** Events that are too large to be read together are read apart. */
+    private List<LogRecord> read(List<Claim> items, Set<Key> unreadable) {
+        try {
+            return claims.events(items);
+        } catch (UnreadableException tooLarge) {
+            if (items.size() == 1) {
+                unreadable.add(Key.of(items.get(0)));
+                return List.of();
+            }
+            int half = items.size() / 2;
+            List<LogRecord> records = new ArrayList<>(read(items.subList(0, half), unreadable));
+            records.addAll(read(items.subList(half, items.size()), unreadable));
+            return records;
+        }
+    }
+
+    private synchronized Key keep(String queue, LogRecord record, long readIn) {
+        Key key = new Key(record.entityNo(), record.event().version());
+        if (readIn == generation() && weight(record) <= BYTES / 4 && kept.put(new Entry(queue, key), record) == null) {
+            bytes += weight(record);
+        }
+        Iterator<LogRecord> eldest = kept.values().iterator();
+        while (bytes > BYTES) {
+            bytes -= weight(eldest.next());
+            eldest.remove();
+        }
+        return key;
+    }
+
+    private static long weight(LogRecord record) {
+        return OVERHEAD + 2L * record.size();
+    }
+}

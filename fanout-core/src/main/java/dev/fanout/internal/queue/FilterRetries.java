@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.queue;
+
+import dev.fanout.internal.delivery.ChildHealth;
+import dev.fanout.internal.delivery.RetryTracker;
+import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.spi.Blocks;
+import dev.fanout.spi.Blocks.Decided;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Platform;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The instances of a queue whose functions fail in a partition, and the attempts at what is undecided for them. */
+final class FilterRetries {
+
+    /** So many entities are tried in a step, each with so many events at the most. */
+    private static final int ENTITIES = 64;
+
+    private static final int PAGE = 256;
+
+    private final QueueContext queueContext;
+    private final int partition;
+    private final Blocks store;
+    private final Backoff backoff;
+    private final Platform platform;
+    private final Map<Long, FilterRetryState> troubles = new TreeMap<>();
+
+    /** The last change of an instance that was known when the blocks were read. */
+    private long asOf = -1;
+
+    FilterRetries(QueueContext queueContext, int partition, Blocks store, Backoff backoff, Platform platform) {
+        this.queueContext = queueContext;
+        this.partition = partition;
+        this.store = store;
+        this.backoff = backoff;
+        this.platform = platform;
+    }
+
+    /** Reads the blocks, unless they are known: who asks for what is parked changes its instance. */
+    void read() {
+        long known = queueContext.subscriptions().known();
+        if (asOf < 0 || troubles.keySet().stream().anyMatch(this::hasChanged)) {
+            List<Blocks.Block> stored = store.of(queueContext.attachment().child(), partition);
+            troubles.values().forEach(FilterRetryState::forget);
+            stored.forEach(block -> of(block.instance()).stored(block));
+            asOf = known;
+        }
+    }
+
+    private boolean hasChanged(long instance) {
+        Subscriber one = queueContext.subscriptions().find(instance);
+        return one != null && one.change() > asOf;
+    }
+
+    /** Reads them again at the next occasion. */
+    void forget() {
+        asOf = -1;
+    }
+
+    FilterRetryState of(long instance) {
+        return troubles.computeIfAbsent(
+                instance,
+                first -> new FilterRetryState(
+                        new RetryTracker(new ChildHealth(), queueContext.settings(), backoff), platform.nanoTime()));
+    }
+
+    boolean blocks(long instance, long entity) {
+        return troubles.containsKey(instance) && of(instance).blocks(entity);
+    }
+
+    void succeeded(long instance, long entity) {
+        if (troubles.containsKey(instance)) {
+            of(instance).succeeded(entity);
+        }
+    }
+
+    /** Takes in what is written. */
+    void written(Blocks.Changes changes) {
+        changes.blocks().forEach(block -> of(block.instance()).stored(block));
+        changes.decided().stream()
+                .filter(one -> one.upTo() == Decided.ALL)
+                .forEach(one -> of(one.instance()).freed(one.entityNo()));
+        troubles.values().removeIf(FilterRetryState::isOver);
+    }
+
+    /**
+     * Tries some of the entities whose time has come, of each instance up to the first that does not get on.
+     *
+     * @param enqueuePlan takes what comes of it
+     * @return when there is more to try
+     */
+    NextStep retry(EnqueuePlan enqueuePlan) {
+        long now = platform.nanoTime();
+        int tried = 0;
+        NextStep nextStep = NextStep.ON_SIGNAL;
+        for (Map.Entry<Long, FilterRetryState> trouble : troubles.entrySet()) {
+            Subscriber one = queueContext.subscriptions().find(trouble.getKey());
+            if (one != null && enqueuePlan.mustWait(one)) {
+                continue;
+            }
+            for (long entity :
+                    one == null ? trouble.getValue().all() : trouble.getValue().due(now)) {
+                if (tried++ == ENTITIES || enqueuePlan.isOver()) {
+                    return NextStep.NOW;
+                }
+                if (!retry(trouble.getKey(), one, entity, enqueuePlan)) {
+                    break;
+                }
+            }
+            nextStep = nextStep.orSooner(
+                    trouble.getValue().nextStep(now, queueContext.settings().reconcileInterval()));
+        }
+        return tried > 0 ? NextStep.NOW : nextStep;
+    }
+
+    /** An instance that was removed wants nothing. */
+    private boolean retry(long instance, @Nullable Subscriber one, long entity, EnqueuePlan enqueuePlan) {
+        long upTo = 0;
+        for (LogRecord record : store.undecided(
+                instance, entity, 0, PAGE, queueContext.memoryBudget().slabBytes())) {
+            if (one != null && wants(one, record) && !enqueuePlan.offerAgain(one, record)) {
+                if (upTo > 0) {
+                    enqueuePlan.decided(new Decided(instance, entity, upTo));
+                }
+                return false;
+            }
+            upTo = record.event().version();
+        }
+        boolean isAll = store.undecided(instance, entity, upTo, 1, 1).isEmpty();
+        enqueuePlan.decided(new Decided(instance, entity, isAll ? Decided.ALL : upTo));
+        return true;
+    }
+
+    /** Its filter in words may be another by now. */
+    private boolean wants(Subscriber one, LogRecord record) {
+        return queueContext.subscriptions().wanting(record.event()).stream().anyMatch(other -> other.no() == one.no());
+    }
+
+    /** Leaves an instance alone for a while: its line is full. */
+    void saturated(long instance) {
+        of(instance)
+                .rest(platform.nanoTime()
+                        + queueContext.settings().reconcileInterval().toNanos());
+    }
+}

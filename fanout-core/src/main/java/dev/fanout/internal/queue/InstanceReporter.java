@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.queue;
+
+import dev.fanout.FanoutListener;
+import dev.fanout.Queue.State;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.Throwables;
+import dev.fanout.internal.runtime.WarningThrottle;
+import dev.fanout.spi.Queues.Behind;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Who hears of instances of a queue that get nothing. */
+final class InstanceReporter {
+
+    private static final SafeLogger LOG = SafeLogger.of(QueueDelivery.class);
+
+    private final String queue;
+    private final int partition;
+    private final FanoutListener listener;
+    private final WarningThrottle warnings;
+
+    InstanceReporter(String queue, int partition, FanoutListener listener, WarningThrottle warnings) {
+        this.warnings = warnings;
+        this.queue = queue;
+        this.partition = partition;
+        this.listener = listener;
+    }
+
+    /** Some fell behind, durably. */
+    void fell(EnqueuePlan enqueuePlan, Subscriptions subscriptions) {
+        enqueuePlan.failures().forEach(this::failed);
+        for (Behind behind : enqueuePlan.fallen().values()) {
+            Subscriber one = subscriptions.find(behind.instance());
+            if (behind.state() == State.SATURATED && one != null) {
+                LOG.debug("queue={} instance={} is saturated at position={}", queue, one, behind.position());
+                listener.instanceSaturated(queue, one.tenant(), one.id());
+            } else if (behind.state() == State.FAILING && behind.attempts() == 1) {
+                warnThrottled(
+                        "has an instance whose filter function fails",
+                        "queue={} partition={} instance={} waits, since its function fails for all: {}",
+                        queue,
+                        partition,
+                        one,
+                        behind.cause());
+            }
+        }
+    }
+
+    private void failed(EnqueuePlan.Failure failure) {
+        Subscriber one = failure.instance();
+        listener.instanceFailed(queue, one.tenant(), one.id(), failure.attempts(), failure.cause());
+        if (failure.parked()) {
+            String why = Throwables.text(failure.cause());
+            warnThrottled(
+                    "parked an entity for an instance, see Queue.parked(..)",
+                    "queue={} partition={} instance={} parked entity={} version={} after attempts={}, since its function fails;"
+                            + " requeue or discard it by Queue.parked(..): {}",
+                    queue,
+                    partition,
+                    one,
+                    failure.event().entity(),
+                    failure.event().version(),
+                    failure.attempts(),
+                    why);
+            listener.instanceParked(queue, one.tenant(), one.id(), why);
+        }
+    }
+
+    /** Reports a call of an instance's filter function that has ignored its interrupt. */
+    void hangs(Subscriber instance, Duration elapsed) {
+        warnThrottled(
+                "has an instance whose filter function hangs",
+                "queue={} partition={} instance={} elapsed={} a call of its filter function was interrupted and does not"
+                        + " return; the instance gets no events from this partition until it does: take a thread dump, and"
+                        + " restart the process if the call cannot be unblocked",
+                queue,
+                partition,
+                instance,
+                elapsed);
+        listener.hanging(queue, partition, elapsed);
+    }
+
+    private void warnThrottled(String what, String format, @Nullable Object... arguments) {
+        warnings.warn(LOG, "queue=" + queue + " " + what, format, arguments);
+    }
+
+    /** Records were removed before some had caught up with them. */
+    void lost(Map<Long, Long> lost, Subscriptions subscriptions) {
+        new TreeMap<>(lost).forEach((instance, records) -> {
+            warnThrottled(
+                    "lost records for an instance",
+                    "queue={} partition={} instance={} lost={} records had been removed before it caught up with them",
+                    queue,
+                    partition,
+                    subscriptions.find(instance),
+                    records);
+            listener.lost(queue, partition, records);
+        });
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.rebuild;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Inspectable;
+import dev.fanout.Rebuild.Form;
+import dev.fanout.StartRefusedException;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.internal.topology.Declarations;
+import dev.fanout.internal.topology.DeliveryPath;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.internal.topology.ProjectionCapabilities;
+import dev.fanout.spi.History;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.Upstream;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+
+/**
+ * Begins the drills that are due. Each node looks after the children that it knows; whoever comes first begins.
+ *
+ * @param <T> the transaction handle of the store
+ */
+public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry) {
+
+    private static final SafeLogger LOG = SafeLogger.of(DrillScheduler.class);
+    private static final Duration LONGEST = Duration.ofDays(36_500);
+    private static final Duration NEVER = ChronoUnit.FOREVER.getDuration();
+
+    public void run() {
+        for (ChildSpec<T> child : childRegistry.all()) {
+            if (ProjectionCapabilities.generations(child) instanceof Inspectable<?> copies) {
+                Duration every = every(child.name(), copies);
+                if (every.compareTo(LONGEST) <= 0 && isDue(child.name(), every) && isWhole(child)) {
+                    begin(child);
+                }
+            }
+        }
+    }
+
+    /** The rest of a sweep must not depend on what somebody else's code says here. */
+    private static Duration every(String child, Inspectable<?> copies) {
+        try {
+            Duration every = copies.drillEvery();
+            return every.isZero() || every.isNegative() ? NEVER : every;
+        } catch (RuntimeException broken) {
+            LOG.warn("child={} has no drills: drillEvery() returned null or threw", child, broken);
+            return NEVER;
+        }
+    }
+
+    /** By the database's clock, which said when the child was attached, and when its last rebuild ended. */
+    private boolean isDue(String child, Duration every) {
+        Instant latest = store.retention().now().minus(every);
+        return store.history()
+                        .beginning(child)
+                        .filter(began -> !began.at().isAfter(latest))
+                        .isPresent()
+                && store.history()
+                        .latest(child)
+                        .map(last ->
+                                last.ended().filter(end -> !end.isAfter(latest)).isPresent())
+                        .orElse(true);
+    }
+
+    /**
+     * What was pruned, or came by another parent once, is missing in a copy, and no fault of the child's. What is attached otherwise than
+     * it is declared here is for others to drill.
+     */
+    private boolean isWhole(ChildSpec<T> child) {
+        Layout layout = store.leases().survey().layout();
+        return layout.attachment(child.name())
+                .filter(attached -> DeliveryPath.to(child, engineConfig, childRegistry, layout)
+                        .unknown()
+                        .isEmpty())
+                .filter(attached -> !store.history().pruned().containsKey(DeliveryPath.rootStream(layout, attached)))
+                .filter(attached ->
+                        Upstream.roots(attached, store.attachments().all()).size() == 1)
+                .isPresent();
+    }
+
+    private void begin(ChildSpec<T> child) {
+        try {
+            store.history()
+                    .begin(new History.Order(
+                            child.name(), Form.DRILL, false, false, Declarations.epoch(store.platform())));
+        } catch (StartRefusedException notNow) {
+            LOG.info("no drill of child={} now: {}", child.name(), notNow.getMessage());
+        }
+    }
+}

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.rebuild;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Generations;
+import dev.fanout.Inspectable;
+import dev.fanout.Projection;
+import dev.fanout.Rebuild;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.append.PartitionFunction;
+import dev.fanout.internal.cluster.DrainingLeases;
+import dev.fanout.internal.cluster.LeaseResources;
+import dev.fanout.internal.cursor.ChildRuntime;
+import dev.fanout.internal.cursor.CursorContext;
+import dev.fanout.internal.runtime.LeaseGuard;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.internal.topology.Declarations;
+import dev.fanout.internal.topology.DeliveryPath;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.internal.topology.ProjectionCapabilities;
+import dev.fanout.internal.topology.ProjectionGeneration;
+import dev.fanout.internal.topology.StartPositions;
+import dev.fanout.spi.Attachments;
+import dev.fanout.spi.History;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Layout.Rebuilding;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.StreamPartition;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the workers of rebuilds on one node.
+ *
+ * @param <T> the transaction handle of the store
+ */
+public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry) {
+
+    private static final SafeLogger LOG = SafeLogger.of(RebuildWorkerFactory.class);
+
+    /** What owns a child's partition: its cursor, and what comes before it. */
+    public Worker before(
+            Worker cursor,
+            Lease lease,
+            LeaseResources.Child<T> child,
+            ChildRuntime<T> childRuntime,
+            CursorContext cursorContext,
+            Supplier<Layout> layout) {
+        Attachment attachment = child.attachment();
+        return new BackfillWorker(
+                cursor,
+                () -> layout.get().filling(attachment),
+                rebuild -> {
+                    ProjectionGeneration.openTables(childRuntime.spec());
+                    DeliveryPath deliveryPath =
+                            DeliveryPath.whole(child.spec(), engineConfig, childRegistry, layout.get());
+                    return new PartitionBackfill<>(
+                            part(lease, child, rebuild, deliveryPath, layout.get()),
+                            store,
+                            childRuntime.filling(),
+                            cursorContext);
+                },
+                known -> {
+                    if (attachment.isCopy()) {
+                        return following(lease, child, childRuntime, cursorContext, layout.get());
+                    }
+                    if (ProjectionGeneration.projectionOf(childRuntime.spec())
+                            instanceof ProjectionGeneration<?> copy) {
+                        copy.activate(() -> serving(attachment.child()));
+                    }
+                    return known;
+                });
+    }
+
+    /** The generation that readers are to use, as stored now; a detached child has one, too. */
+    private int serving(String child) {
+        return store.attachments().all().stream()
+                .map(Attachments.Stored::attachment)
+                .filter(one -> one.child().equals(child))
+                .mapToInt(Attachment::generation)
+                .max()
+                .orElse(0);
+    }
+
+    private @Nullable Worker following(
+            Lease lease,
+            LeaseResources.Child<T> child,
+            ChildRuntime<T> childRuntime,
+            CursorContext cursorContext,
+            Layout layout) {
+        Rebuilding rebuild = layout.filling(child.attachment()).orElse(null);
+        if (rebuild == null) {
+            return null;
+        }
+        PartitionBackfill.Part part = part(
+                lease, child, rebuild, DeliveryPath.whole(child.spec(), engineConfig, childRegistry, layout), layout);
+        return PartitionBackfill.following(part, store, childRuntime, cursorContext);
+    }
+
+    private static <T> PartitionBackfill.Part part(
+            Lease lease, LeaseResources.Child<T> child, Rebuilding rebuild, DeliveryPath deliveryPath, Layout layout) {
+        Layout.Stream stream = layout.stream(child.attachment().stream()).orElseThrow();
+        int partition = child.partition().partition();
+        return new PartitionBackfill.Part(
+                lease,
+                child.attachment(),
+                layout.attachment(rebuild.child()).orElseThrow(),
+                child.partition(),
+                rebuild,
+                layout.stream(deliveryPath.root()).orElseThrow().no(),
+                entity -> PartitionFunction.partition(entity, stream) == partition,
+                above(stream, layout));
+    }
+
+    /** Who publishes on the way to a stream, from the top. */
+    private static Map<Attachment, List<StreamPartition>> above(Layout.Stream stream, Layout layout) {
+        Map<Attachment, List<StreamPartition>> above = new LinkedHashMap<>();
+        layout.feeding(stream).ifPresent(parent -> {
+            Layout.Stream from = layout.stream(parent.stream()).orElseThrow();
+            above.putAll(above(from, layout));
+            above.put(
+                    parent,
+                    IntStream.range(0, from.partitions())
+                            .mapToObj(partition -> new StreamPartition(from.no(), partition))
+                            .toList());
+        });
+        return above;
+    }
+
+    /** What takes a rebuild from state to state. */
+    public Worker worker(
+            Lease lease,
+            LeaseResources.Rebuild<T> rebuild,
+            LeaseGuard leaseGuard,
+            Layout layout,
+            DrainingLeases drainingLeases) {
+        return new RebuildCoordinator(
+                lease,
+                rebuild.rebuild(),
+                store.history(),
+                new Derived(rebuild.spec(), rebuild.rebuild(), layout, drainingLeases),
+                engineConfig.settings(),
+                drainingLeases.longestLease(),
+                store.platform(),
+                engineConfig.listener(),
+                leaseGuard);
+    }
+
+    private final class Derived implements RebuildCoordinator.Derived {
+        private final ChildSpec<T> child;
+        private final Rebuilding rebuild;
+        private final Layout layout;
+        private final DrainingLeases drainingLeases;
+
+        Derived(ChildSpec<T> child, Rebuilding rebuild, Layout layout, DrainingLeases drainingLeases) {
+            this.drainingLeases = drainingLeases;
+            this.child = child;
+            this.rebuild = rebuild;
+            this.layout = layout;
+        }
+
+        @Override
+        public void reset() throws Exception {
+            ChildSpec<T> serving = ProjectionGeneration.of(child, rebuild.generation());
+            TransactionalProjection<T> table = serving.transactional();
+            Projection foreign = serving.projection();
+            if (table != null) {
+                ProjectionGeneration.openTables(serving);
+                store.resetProjection(tx -> {
+                    table.reset(tx);
+                    return true;
+                });
+            } else if (foreign != null) {
+                foreign.reset();
+            }
+        }
+
+        @Override
+        public void again() {
+            History history = store.history();
+            if (history.latest(child.name())
+                    .filter(last -> last.form() == Rebuild.Form.IN_PLACE && last.state() != Rebuild.State.EMPTYING)
+                    .isPresent()) {
+                history.cancel(child.name());
+            }
+            history.begin(new History.Order(
+                    child.name(),
+                    Rebuild.Form.IN_PLACE,
+                    true,
+                    rebuild.effects(),
+                    Declarations.epoch(store.platform())));
+        }
+
+        @Override
+        public boolean isInUse() {
+            return drainingLeases.has(child.name());
+        }
+
+        @Override
+        public void drop(int dropped) throws Exception {
+            int serving = serving(child.name());
+            if (serving == dropped) {
+                return; // its stream was deleted meanwhile, and it begins anew with the first copy
+            }
+            Generations<?> copies = ProjectionCapabilities.generations(child);
+            if (copies != null) {
+                if (serving > dropped) {
+                    // readers use the old one for as long as this has failed everywhere
+                    ProjectionGeneration.activate(copies, () -> serving(child.name()));
+                }
+                copies.drop(dropped);
+            } else {
+                LOG.warn(
+                        "copy={} of child={} is left behind, since no live process runs the child with Generations: drop it by hand",
+                        dropped,
+                        child.name());
+            }
+        }
+
+        @Override
+        public GenerationComparison compare() throws Exception {
+            Inspectable<?> copies = (Inspectable<?>) Objects.requireNonNull(ProjectionCapabilities.generations(child));
+            copies.open(rebuild.generation()); // where it got no event, nobody has
+            Attachment serving = layout.attachment(child.name()).orElseThrow();
+            Attachment copy = layout.attachment(Attachment.copyOf(child.name(), rebuild.generation()))
+                    .orElseThrow();
+            int partitions = layout.stream(serving.stream()).orElseThrow().partitions();
+            long older = StartPositions.lacksUpTo(store, layout, serving);
+            return new GenerationComparison(
+                    store, serving, copy, partitions, older, rebuild.lastEntity(), copies::read);
+        }
+    }
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.rebuild;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.internal.cursor.ChildRuntime;
+import dev.fanout.internal.cursor.CursorContext;
+import dev.fanout.internal.cursor.CursorWorker;
+import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.LogCache;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.spi.Cursors;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Log;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.StreamPartition;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The cursor of a copy that does not serve yet: it follows that of the child which does, and never overtakes it. So what the child has not
+ * been delivered is new when the copy takes its place, and to the copy nothing is: the child has seen to what is done once.
+ */
+final class ShadowCursorWorker implements Worker {
+
+    private static final long LOOK = Duration.ofMillis(100).toNanos();
+
+    private final CursorWorker<?> worker;
+    private final LogCache logCache;
+
+    private ShadowCursorWorker(CursorWorker<?> worker, LogCache logCache) {
+        this.worker = worker;
+        this.logCache = logCache;
+    }
+
+    static <T> Worker of(
+            PartitionBackfill.Part part, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
+        LogCache logCache = new LogCache(cursorContext.settings());
+        Log log = new Followed(
+                store.log(), store.cursors(), part.serving(), part.rebuild().effects());
+        CursorWorker<T> worker = new CursorWorker<>(
+                part.lease(),
+                part.attachment(),
+                part.partition(),
+                CursorStores.of(store).paged(log, store.cursors()),
+                childRuntime,
+                cursorContext.with(logCache, cursorContext.settings()),
+                () -> {});
+        worker.trust(false);
+        return new ShadowCursorWorker(worker, logCache);
+    }
+
+    @Override
+    public String name() {
+        return worker.name();
+    }
+
+    /** Nobody tells it when the other cursor moves. */
+    @Override
+    public NextStep step() throws Exception {
+        logCache.clear();
+        NextStep nextStep = worker.step();
+        return nextStep.nanos() > LOOK ? new NextStep(LOOK, nextStep.idle()) : nextStep;
+    }
+
+    /** The log as far as the serving child has come. */
+    private record Followed(Log log, Cursors<?> cursors, Attachment serving, boolean effects) implements Log {
+
+        @Override
+        public Slab read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
+            long end = cursors.cursor(serving, partition.partition()).position();
+            if (from >= end) {
+                return new Slab(List.of(), Optional.empty());
+            }
+            List<LogRecord> records = log.read(partition, from, (int) Math.min(limit, end - from), bytes, delay)
+                    .records();
+            return new Slab(
+                    effects
+                            ? records
+                            : records.stream().map(LogRecord::asReplayed).toList(),
+                    Optional.empty());
+        }
+
+        @Override
+        public Optional<Event> event(EntityRef entity, long version) {
+            return log.event(entity, version);
+        }
+    }
+}

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.runtime;
+
+import java.time.Duration;
+
+/** Receives reports of a call of application code that ignores its interrupt. */
+public interface HangListener {
+
+    /** The call was interrupted and has not returned. */
+    void hangs(Duration elapsed);
+
+    /** A call that was reported as hanging has returned. */
+    void returned(Duration elapsed);
+}

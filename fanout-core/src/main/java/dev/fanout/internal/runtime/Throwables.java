@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.runtime;
+
+import dev.fanout.CodecException;
+import dev.fanout.internal.json.JacksonFailures;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** What an exception of somebody else's code says. */
+public final class Throwables {
+
+    /** How many causes are looked at: nobody wraps more often than this. */
+    private static final int DEEPEST = 100;
+
+    private Throwables() {}
+
+    /**
+     * Describes an exception without the payload values that Jackson puts into its messages, also where application
+     * code has wrapped Jackson's exception. The exception's methods may throw, return null or recurse forever.
+     *
+     * @param cause the exception
+     * @return its text; its class where the text can't be had
+     */
+    public static String text(Throwable cause) {
+        try {
+            if (JacksonFailures.isJackson(cause)) {
+                return cause.getClass().getName() + ": " + JacksonFailures.describe(cause);
+            }
+            return JacksonFailures.withoutCopiedMessage(redacted(String.valueOf(cause.toString()), cause));
+        } catch (Throwable broken) {
+            return cause.getClass().getName();
+        }
+    }
+
+    /** Replaces the messages of a Jackson exception in the chain, and of its causes, wherever the text repeats them. */
+    private static String redacted(String text, Throwable wrapper) {
+        List<Throwable> fromJackson = chain(wrapper).stream()
+                .dropWhile(link -> !JacksonFailures.isJackson(link))
+                .toList();
+        for (Throwable link : fromJackson) {
+            for (String message :
+                    List.of(Objects.toString(link.getMessage(), ""), JacksonFailures.originalMessage(link))) {
+                if (!message.isEmpty() && text.contains(message)) {
+                    String description = JacksonFailures.describe(fromJackson.get(0));
+                    // A CodecException already holds the description, which may include a harmless message.
+                    return description.contains(message) ? text : text.replace(message, description);
+                }
+            }
+        }
+        return text;
+    }
+
+    /** Returns the exception and its causes, up to the first that cannot be read. */
+    private static List<Throwable> chain(Throwable cause) {
+        List<Throwable> chain = new ArrayList<>();
+        Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        try {
+            for (Throwable link = cause;
+                    link != null && chain.size() < DEEPEST && seen.add(link);
+                    link = link.getCause()) {
+                chain.add(link);
+            }
+            return chain;
+        } catch (RuntimeException | StackOverflowError broken) {
+            return chain;
+        }
+    }
+
+    /**
+     * Returns whether what is stored can't be read: another attempt can't help. Causes may go in circles, go on for ever, or throw.
+     *
+     * @param cause the exception
+     * @return whether a {@link CodecException} is behind it
+     */
+    public static boolean isUnreadable(Throwable cause) {
+        try {
+            return Stream.iterate(cause, Objects::nonNull, Throwable::getCause)
+                    .limit(DEEPEST)
+                    .anyMatch(CodecException.class::isInstance);
+        } catch (RuntimeException | StackOverflowError broken) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.topology;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Filter;
+import dev.fanout.spi.Declaration;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Platform;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
+/** What a process declares, as a store takes it. */
+public final class Declarations {
+
+    private Declarations() {}
+
+    public static <T> Declaration declaration(EngineConfig<T> engineConfig, Platform platform) {
+        List<Declaration.Child> children = engineConfig.children().stream()
+                .map(child -> declared(child, platform))
+                .toList();
+        return new Declaration(engineConfig.streams(), children, engineConfig.codec(), engineConfig.settings());
+    }
+
+    public static Declaration.Child declared(ChildSpec<?> child, Platform platform) {
+        return new Declaration.Child(
+                child.name(),
+                String.valueOf(child.stream()),
+                String.valueOf(child.kind()),
+                child.target(),
+                child.delay(),
+                filter(child),
+                child.isFromBeginning(),
+                epoch(platform));
+    }
+
+    /**
+     * Whether a child is attached as it is declared: another process may have attached it anew as something else. MUST compare what
+     * opening a store does: the code of another kind of child would move the cursor, and its events be missed.
+     */
+    public static boolean fits(ChildSpec<?> child, Layout.Attachment attachment, Layout layout) {
+        OptionalInt target = attachment.target();
+        return attachment.kind().equals(String.valueOf(child.kind()))
+                && nameOf(attachment.stream(), layout).equals(child.stream())
+                && Objects.equals(target.isPresent() ? nameOf(target.getAsInt(), layout) : null, child.target());
+    }
+
+    private static String nameOf(int stream, Layout layout) {
+        return layout.stream(stream).map(Layout.Stream::name).orElse("");
+    }
+
+    /** As JSON: the words, the name of the function, or a list of both. */
+    private static @Nullable String filter(ChildSpec<?> child) {
+        Filter words = child.filter();
+        String function = child.filterFunction() == null ? null : "\"" + child.filterFunction() + "\"";
+        if (words == null || function == null) {
+            return words == null ? function : words.json();
+        }
+        return "[" + words.json() + ", " + function + "]";
+    }
+
+    /** The identity of an attachment: 8 random bytes, in hex. */
+    public static String epoch(Platform platform) {
+        String hex = Long.toHexString(platform.random());
+        return "0".repeat(16 - hex.length()) + hex;
+    }
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.topology;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.StartRefusedException;
+import dev.fanout.spi.Layout;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The way of events to a child: from the stream that they are appended to, through the children that publish them on.
+ *
+ * @param root the stream that events are appended to
+ * @param links the child first, then what publishes to its stream, and so on upwards
+ */
+public record DeliveryPath(String root, List<Link> links) {
+
+    /**
+     * A child on the way.
+     *
+     * @param child its name
+     * @param childFilter what it lets through; everything where only other processes know what that is
+     * @param isKnown whether this process declares it, and not otherwise than it is attached
+     */
+    public record Link(String child, ChildFilter childFilter, boolean isKnown) {}
+
+    /** MUST go by what is attached where that differs from what is declared here: that way may begin at another stream. */
+    public static <T> DeliveryPath to(
+            ChildSpec<T> child, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry, Layout layout) {
+        List<Link> links = new ArrayList<>();
+        Optional<ChildSpec<T>> declared = Optional.of(child);
+        Optional<Layout.Attachment> stored = layout.attachment(child.name());
+        String stream = String.valueOf(child.stream());
+        int longest = childRegistry.all().size() + layout.attachments().size();
+        while (links.size() <= longest) {
+            if (declared.isPresent() && (stored.isEmpty() || Declarations.fits(declared.get(), stored.get(), layout))) {
+                links.add(new Link(declared.get().name(), engineConfig.childFilter(declared.get()), true));
+                stream = String.valueOf(declared.get().stream());
+            } else if (stored.isPresent()) {
+                links.add(new Link(stored.get().child(), ChildFilter.ALL, false));
+                stream = layout.stream(stored.get().stream())
+                        .map(Layout.Stream::name)
+                        .orElse(stream);
+            } else {
+                break;
+            }
+            String at = stream;
+            stored = layout.stream(at).flatMap(layout::feeding);
+            declared = stored.isPresent()
+                    ? childRegistry.find(stored.get().child())
+                    : childRegistry.all().stream()
+                            .filter(spec -> at.equals(spec.target()))
+                            .findFirst();
+        }
+        return new DeliveryPath(stream, List.copyOf(links));
+    }
+
+    /** The way to a child with all its filters: where only others know one, this process can't tell what the child would have got. */
+    public static <T> DeliveryPath whole(
+            ChildSpec<T> child, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry, Layout layout) {
+        DeliveryPath deliveryPath = to(child, engineConfig, childRegistry, layout);
+        List<String> unknown = deliveryPath.unknown();
+        if (unknown.contains(child.name())) {
+            throw new StartRefusedException("child '" + child.name()
+                    + "' can't be rebuilt by this process: it was attached anew with another stream, kind or target than is"
+                    + " declared here");
+        }
+        if (!unknown.isEmpty()) {
+            throw new StartRefusedException(
+                    "child '" + child.name() + "' can't be rebuilt by this process: its events come by " + unknown
+                            + ", whose filters only other processes know; declare them here, too, as they are attached");
+        }
+        return deliveryPath;
+    }
+
+    /** The children on it that only other processes know. */
+    public List<String> unknown() {
+        return links.stream().filter(link -> !link.isKnown()).map(Link::child).toList();
+    }
+
+    /** The filters from the root down, as events meet them: none need be prepared for what one before it keeps out. */
+    public List<ChildFilter> filters() {
+        List<ChildFilter> filters = new ArrayList<>();
+        links.stream().map(Link::childFilter).filter(one -> !one.isAll()).forEach(one -> filters.add(0, one));
+        return filters;
+    }
+
+    /** What lets events through on the whole way. */
+    public ChildFilter childFilter() {
+        List<ChildFilter> filters = filters();
+        if (filters.size() <= 1) {
+            return filters.isEmpty() ? ChildFilter.ALL : filters.get(0);
+        }
+        return new ChildFilter(null, event -> filters.stream().allMatch(one -> one.test(event)));
+    }
+
+    /** The stream that a child's events are appended to: its own, or the one that feeds it, at any depth. */
+    public static int rootStream(Layout layout, Layout.Attachment child) {
+        int stream = child.stream();
+        Optional<Layout.Attachment> feeding = layout.stream(stream).flatMap(layout::feeding);
+        while (feeding.isPresent()) {
+            stream = feeding.get().stream();
+            feeding = layout.stream(stream).flatMap(layout::feeding);
+        }
+        return stream;
+    }
+}

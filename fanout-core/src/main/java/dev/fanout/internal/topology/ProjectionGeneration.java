@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.topology;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.ChildSpec.Kind;
+import dev.fanout.Event;
+import dev.fanout.Generations;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.runtime.SafeLogger;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A copy of a derived store that is not the first one.
+ *
+ * @param <P> what fills it
+ */
+public abstract sealed class ProjectionGeneration<P> {
+
+    private static final SafeLogger LOG = SafeLogger.of(ProjectionGeneration.class);
+    private static final Outcome.Retry LATER = new Outcome.Retry(Duration.ofSeconds(1));
+
+    private final Generations<?> store;
+    final int generation;
+    private @Nullable P opened;
+    private boolean serves;
+
+    private ProjectionGeneration(Generations<?> store, int generation) {
+        this.store = store;
+        this.generation = generation;
+    }
+
+    /** A child's projection, of whichever kind; null for a stream or a queue. */
+    public static @Nullable Object projectionOf(ChildSpec<?> child) {
+        return child.kind() == Kind.TRANSACTIONAL ? child.transactional() : child.projection();
+    }
+
+    /**
+     * Returns a child's declaration with the projection of a generation.
+     *
+     * @param child the child as declared, which is generation 0
+     * @param generation which one
+     */
+    public static <T> ChildSpec<T> of(ChildSpec<T> child, int generation) {
+        Generations<?> store = generation == 0 ? null : ProjectionCapabilities.generations(child);
+        if (store == null) {
+            return child;
+        }
+        ChildSpec<T> same = ChildSpec.<T>named(child.name()).of(String.valueOf(child.stream()));
+        same = switch (Objects.requireNonNull(child.kind())) {
+            case TRANSACTIONAL -> same.transactional(new Tables<>(store, generation));
+            case SELF_GATED -> same.selfGated(new Foreign(store, generation));
+            default -> same.projection(new Foreign(store, generation));
+        };
+        same = same.concurrency(child.concurrency());
+        return child.isLatestOnly() ? same.latestOnly() : same;
+    }
+
+    /**
+     * Opens the copy that a transactional child fills, if it is not the first. MUST come before any transaction that writes to it: opening
+     * takes a connection, and deliveries that wait for it might hold all that the pool has.
+     */
+    public static void openTables(ChildSpec<?> child) throws Exception {
+        if (child.transactional() instanceof Tables<?> tables) {
+            tables.opened();
+        }
+    }
+
+    /** Lets readers use it, once on this node. */
+    public synchronized void activate(IntSupplier serving) throws Exception {
+        if (!serves) {
+            opened(); // for the deliveries that follow: see openTables
+            activate(store, serving);
+            serves = true;
+        }
+    }
+
+    /** MUST ask again afterwards: a node that stood still may have sent readers back to a copy that others have replaced since. */
+    public static void activate(Generations<?> store, IntSupplier serving) throws Exception {
+        int active = 0;
+        for (int next = serving.getAsInt(); next > active; next = serving.getAsInt()) {
+            store.open(next);
+            store.activate(next);
+            active = next;
+        }
+    }
+
+    public synchronized P opened() throws Exception {
+        P known = opened;
+        if (known == null) {
+            known = cast(Objects.requireNonNull(store.open(generation), "open(..) returned null"));
+            opened = known;
+        }
+        return known;
+    }
+
+    /** One of another kind than the child's counts as not opened. */
+    abstract P cast(Object projection);
+
+    /** An event that the projection does not know, an old one perhaps, must not stop the child as long as this copy does not serve. */
+    synchronized Outcome said(Outcome outcome) {
+        return outcome instanceof Outcome.Unknown unknown && !serves ? Outcome.park(unknown.why()) : outcome;
+    }
+
+    /** Outside the database: opened when it is needed, by whichever call comes first. */
+    private static final class Foreign extends ProjectionGeneration<Projection> implements Projection {
+
+        Foreign(Generations<?> store, int generation) {
+            super(store, generation);
+        }
+
+        @Override
+        Projection cast(Object projection) {
+            return (Projection) projection;
+        }
+
+        @Override
+        public Outcome apply(Event event) throws Exception {
+            return isOpen() ? said(opened().apply(event)) : LATER;
+        }
+
+        @Override
+        public List<Outcome> apply(List<Event> slab) throws Exception {
+            return isOpen() ? opened().apply(slab).stream().map(this::said).toList() : List.of(LATER);
+        }
+
+        /** No event is to blame for a copy that can't be opened: none is set aside for it. */
+        private boolean isOpen() {
+            try {
+                opened();
+                return true;
+            } catch (Exception failure) {
+                LOG.warn("copy={} can't be opened, and is tried again in {}", generation, LATER.after(), failure);
+                return false;
+            }
+        }
+
+        @Override
+        public void reset() throws Exception {
+            opened().reset();
+        }
+    }
+
+    /** Within the database. */
+    private static final class Tables<T> extends ProjectionGeneration<TransactionalProjection<T>>
+            implements TransactionalProjection<T> {
+
+        Tables(Generations<?> store, int generation) {
+            super(store, generation);
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // a store has one type of transaction
+        TransactionalProjection<T> cast(Object projection) {
+            return (TransactionalProjection<T>) projection;
+        }
+
+        @Override
+        public Outcome apply(Event event, T tx) throws Exception {
+            return said(opened().apply(event, tx));
+        }
+
+        @Override
+        public List<Outcome> apply(List<Event> slab, T tx) throws Exception {
+            return opened().apply(slab, tx).stream().map(this::said).toList();
+        }
+
+        @Override
+        public void reset(T tx) throws Exception {
+            opened().reset(tx);
+        }
+    }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.topology;
+
+import dev.fanout.spi.History;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Store;
+import java.util.stream.IntStream;
+
+/** What a child never was to get, because it was attached behind it, or one that publishes on its way was. */
+public final class StartPositions {
+
+    private StartPositions() {}
+
+    /** The highest number of an entity of which it may lack older events; 0 where it was to get everything. */
+    public static long lacksUpTo(Store<?> store, Layout layout, Attachment child) {
+        long older = store.history()
+                .beginning(child.child())
+                .map(History.Beginning::lastEntity)
+                .orElse(0L);
+        return older == 0 || beganAtZero(store, layout, child) ? 0 : older;
+    }
+
+    private static boolean beganAtZero(Store<?> store, Layout layout, Attachment child) {
+        Layout.Stream stream = layout.stream(child.stream()).orElseThrow();
+        return IntStream.range(0, stream.partitions())
+                        .mapToObj(partition -> store.cursors().cursor(child, partition))
+                        .allMatch(cursor -> cursor.position() == cursor.counts().sum())
+                && layout.feeding(stream).stream().allMatch(parent -> beganAtZero(store, layout, parent));
+    }
+}

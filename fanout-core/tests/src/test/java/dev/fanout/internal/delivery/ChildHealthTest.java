@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.delivery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class ChildHealthTest {
+
+    private final ChildHealth childHealth = new ChildHealth();
+
+    @Test
+    void a_call_speaks_against_the_events_that_had_failed_before_it_began_whatever_fails_meanwhile() {
+        long earlier = childHealth.alarm();
+        long begun = childHealth.alarms();
+        long meanwhile = childHealth.alarm();
+        childHealth.succeeded(begun);
+
+        assertThat(childHealth.isAtFault(earlier)).isTrue();
+        assertThat(childHealth.isAtFault(meanwhile)).isFalse();
+        assertThat(childHealth.isAtFault(earlier))
+                .as("while the store is suspect")
+                .isFalse();
+    }
+}

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.cursor;
+
+import dev.fanout.postgres.internal.append.AppendCall;
+import dev.fanout.postgres.internal.cursor.AdvanceManyCall.Verdict;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Appends.Route;
+import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Aside;
+import dev.fanout.spi.Cursors.Blocked;
+import dev.fanout.spi.Cursors.Forward;
+import dev.fanout.spi.Cursors.Freed;
+import dev.fanout.spi.ForgottenException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The statements of a step that does more than move a cursor and gates, sent in one round trip: only those that the step needs.
+ *
+ * <p>{@code advance-many.sql} fences, compares and writes, as for any step. What is forwarded comes behind it, so that the
+ * transaction has its id when outbox ids are drawn. A loss is marked before it: whoever ends an epoch locks the attachment first
+ * and the leases second, too.
+ */
+final class AdvanceCall {
+
+    private final StoreContext storeContext;
+    private final Advance step;
+    private final AdvanceManyCall cursor;
+    private final List<Blocked> blocked;
+    private final List<Aside> parked;
+    private final List<Freed> freed;
+    private final List<Long> unblocked;
+    private final List<Forward> forwarded;
+    private final EnqueueCall enqueued;
+
+    AdvanceCall(StoreContext storeContext, Advance step) {
+        this.storeContext = storeContext;
+        this.step = step;
+        this.cursor = new AdvanceManyCall(storeContext, List.of(step), AdvanceManyCall.Wait.UNBOUND);
+        this.blocked = step.parking().blocked();
+        this.parked = step.parking().parked();
+        this.freed = step.parking().freed();
+        this.unblocked =
+                freed.stream().filter(Freed::unblocked).map(Freed::entityNo).toList();
+        this.forwarded = step.forwarded().stream()
+                .sorted(Comparator.comparingLong(Forward::position))
+                .toList();
+        this.enqueued = new EnqueueCall(step);
+    }
+
+    /**
+     * Sends everything, and judges the answers, the fence's before all.
+     *
+     * @param opening a statement to send in front
+     * @param ofOpening its parameters
+     * @param answersOfOpening how many answers it gives
+     */
+    void run(Connection connection, String opening, List<String> ofOpening, int answersOfOpening) throws SQLException {
+        List<String> names = names(opening);
+        String sql = storeContext.statements().chain(names.toArray(String[]::new));
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            bind(connection, statement, ofOpening);
+            judge(MultiResults.of(statement).skip(answersOfOpening - 1), names);
+        }
+    }
+
+    private List<String> names(String opening) {
+        List<String> names = new ArrayList<>();
+        names.add(opening);
+        addIf(loses(), "cursor/mark-rebuild", names);
+        names.add("cursor/advance-many");
+        addIf(!blocked.isEmpty(), "cursor/park-entities", names);
+        addIf(!parked.isEmpty(), "cursor/park-events", names);
+        addIf(!forwarded.isEmpty(), "cursor/forward", names);
+        addIf(!forwarded.isEmpty(), "cursor/wake-relay", names);
+        addIf(!freed.isEmpty(), "cursor/free-events", names);
+        addIf(!unblocked.isEmpty(), "cursor/free-entities", names);
+        names.addAll(enqueued.names());
+        return names;
+    }
+
+    private boolean loses() {
+        return step.to().counts().lost() > step.from().counts().lost();
+    }
+
+    private static void addIf(boolean needed, String name, List<String> names) {
+        if (needed) {
+            names.add(name);
+        }
+    }
+
+    private void judge(MultiResults multiResults, List<String> names) throws SQLException {
+        Verdict verdict = Verdict.FENCED;
+        long passedOn = forwarded.size();
+        for (String name : names.subList(1, names.size())) {
+            multiResults.skip(1);
+            switch (name) {
+                case "cursor/advance-many" ->
+                    verdict = AdvanceManyCall.verdicts(multiResults.rows()).get(0);
+                case "cursor/forward" -> passedOn = multiResults.number();
+                default -> {}
+            }
+        }
+        CheckpointBatcher.check(verdict, step);
+        if (passedOn < forwarded.size()) {
+            throw new ForgottenException("the cursor of child "
+                    + step.attachment().child() + ", partition "
+                    + step.partition() + " was to pass on " + forwarded.size()
+                    + " records, of which the log holds only "
+                    + passedOn + ": the others were removed, or their publication was lost; nothing was written");
+        }
+    }
+
+    private void bind(Connection connection, PreparedStatement statement, List<String> ofOpening) throws SQLException {
+        Parameters parameters = Parameters.of(statement);
+        for (String parameter : ofOpening) {
+            parameters.add(parameter);
+        }
+        if (loses()) {
+            parameters.add(step.attachment().no());
+        }
+        cursor.bind(parameters);
+        bindParked(parameters);
+        if (!forwarded.isEmpty()) {
+            List<Route> routes = forwarded.stream().map(Forward::route).toList();
+            bindForwarded(parameters, routes);
+            parameters.passed(AppendCall.bindWakes(statement, parameters.next(), storeContext, connection, routes));
+        }
+        if (!freed.isEmpty()) {
+            bindFreed(parameters);
+        }
+        enqueued.bind(parameters);
+    }
+
+    private void bindParked(Parameters parameters) throws SQLException {
+        if (!blocked.isEmpty()) {
+            parameters
+                    .add(step.attachment().no())
+                    .add(step.partition())
+                    .add(blocked.stream().mapToLong(Blocked::entityNo).toArray())
+                    .add(blocked.stream().mapToLong(Blocked::version).toArray())
+                    .addCauses(blocked.stream().map(Blocked::cause).toArray(String[]::new))
+                    .add(blocked.stream().mapToInt(Blocked::attempts).toArray())
+                    .add(blocked.stream().mapToInt(Blocked::answered).toArray());
+        }
+        if (!parked.isEmpty()) {
+            parameters
+                    .add(step.attachment().no())
+                    .add(step.partition())
+                    .add(parked.stream().mapToLong(Aside::entityNo).toArray())
+                    .add(parked.stream().mapToLong(Aside::version).toArray())
+                    .add(parked.stream().mapToLong(Aside::position).toArray())
+                    .add(replayed())
+                    .add(step.attachment().stream())
+                    .add(step.partition());
+        }
+    }
+
+    private boolean[] replayed() {
+        boolean[] replayed = new boolean[parked.size()];
+        for (int i = 0; i < replayed.length; i++) {
+            replayed[i] = parked.get(i).replayed();
+        }
+        return replayed;
+    }
+
+    private void bindFreed(Parameters parameters) throws SQLException {
+        parameters
+                .add(freed.stream().mapToLong(Freed::entityNo).toArray())
+                .add(freed.stream().mapToLong(Freed::version).toArray())
+                .add(step.attachment().no());
+        if (!unblocked.isEmpty()) {
+            parameters
+                    .add(step.attachment().no())
+                    .add(unblocked.stream().mapToLong(Long::longValue).toArray());
+        }
+    }
+
+    private void bindForwarded(Parameters parameters, List<Route> routes) throws SQLException {
+        parameters
+                .add(step.attachment().stream())
+                .add(step.partition())
+                .add(step.attachment().no())
+                .add(forwarded.stream().mapToLong(Forward::position).toArray())
+                .add(forwarded.stream().mapToLong(Forward::entityNo).toArray())
+                .add(forwarded.stream().mapToLong(Forward::version).toArray())
+                .add(routes.stream().mapToInt(Route::lane).toArray())
+                .add(routes.stream().mapToInt(Route::stream).toArray())
+                .add(routes.stream().mapToInt(Route::partition).toArray());
+    }
+}

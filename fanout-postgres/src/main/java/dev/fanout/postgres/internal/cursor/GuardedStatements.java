@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.cursor;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.Statement;
+
+/**
+ * Statements of a lent connection: they tell when they are at work, and name the lent connection as theirs. Proxies, since the three
+ * interfaces have some 250 methods between them, of which this is about nine.
+ */
+final class GuardedStatements {
+
+    private final Connection lent;
+    private final IdleTimer idleTimer;
+
+    GuardedStatements(Connection lent, IdleTimer idleTimer) {
+        this.lent = lent;
+        this.idleTimer = idleTimer;
+    }
+
+    <S extends Statement> S of(Class<S> type, S statement) {
+        return type.cast(Proxy.newProxyInstance(
+                GuardedStatements.class.getClassLoader(),
+                new Class<?>[] {type},
+                (proxy, method, arguments) -> called(proxy, statement, method, arguments)));
+    }
+
+    private Object called(Object proxy, Statement statement, Method method, Object[] arguments) throws Throwable {
+        String name = method.getName();
+        if (name.equals("getConnection")) {
+            return lent;
+        }
+        if (name.equals("equals")) {
+            return proxy == arguments[0];
+        }
+        if (!name.startsWith("execute")) {
+            return invoke(statement, method, arguments);
+        }
+        idleTimer.begins();
+        try {
+            return invoke(statement, method, arguments);
+        } finally {
+            idleTimer.ends();
+        }
+    }
+
+    private static Object invoke(Statement statement, Method method, Object[] arguments) throws Throwable {
+        try {
+            return method.invoke(statement, arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
+        }
+    }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.jdbc;
+
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Walks through the answers of statements that were sent in one round trip, in their order. */
+public final class MultiResults {
+
+    private final PreparedStatement statement;
+    private boolean rows;
+
+    private MultiResults(PreparedStatement statement, boolean rows) {
+        this.statement = statement;
+        this.rows = rows;
+    }
+
+    /** Sends the statements; the first answer is the current one. */
+    public static MultiResults of(PreparedStatement statement) throws SQLException {
+        return new MultiResults(statement, statement.execute());
+    }
+
+    /** Passes answers by that nobody reads. */
+    public MultiResults skip(int answers) throws SQLException {
+        for (int i = 0; i < answers; i++) {
+            rows = statement.getMoreResults();
+        }
+        return this;
+    }
+
+    /** Returns the current answer's rows; closed by {@link #skip} or with the statement. */
+    public ResultSet rows() throws SQLException {
+        if (!rows) {
+            throw new SQLException("a statement that should return rows returned none: its file was changed", "02000");
+        }
+        return statement.getResultSet();
+    }
+
+    /** Returns the one number that the current answer is. */
+    public long number() throws SQLException {
+        try (ResultSet answer = rows()) {
+            answer.next();
+            return answer.getLong(1);
+        }
+    }
+
+    /** Returns how many rows the current statement changed. */
+    public long count() throws SQLException {
+        return statement.getUpdateCount();
+    }
+
+    /** Says whether the current answer has a row. */
+    public boolean any() throws SQLException {
+        try (ResultSet answer = rows()) {
+            return answer.next();
+        }
+    }
+
+    /** Reads a row. */
+    @FunctionalInterface
+    public interface Reader<R> {
+        R of(ResultSet row) throws SQLException;
+    }
+
+    /** Reads all rows of the answer at hand. */
+    public <R> List<R> all(Reader<R> reader) throws SQLException {
+        try (ResultSet rows = rows()) {
+            List<R> all = new ArrayList<>();
+            while (rows.next()) {
+                all.add(reader.of(rows));
+            }
+            return all;
+        }
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.jdbc;
+
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Types;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Sets the parameters of a statement one after another. */
+public final class Parameters {
+
+    private final PreparedStatement statement;
+    private int set;
+
+    private Parameters(PreparedStatement statement) {
+        this.statement = statement;
+    }
+
+    public static Parameters of(PreparedStatement statement) {
+        return new Parameters(statement);
+    }
+
+    public Parameters add(int value) throws SQLException {
+        statement.setInt(++set, value);
+        return this;
+    }
+
+    public Parameters add(long value) throws SQLException {
+        statement.setLong(++set, value);
+        return this;
+    }
+
+    public Parameters add(boolean value) throws SQLException {
+        statement.setBoolean(++set, value);
+        return this;
+    }
+
+    public Parameters add(@Nullable String value) throws SQLException {
+        statement.setString(++set, value);
+        return this;
+    }
+
+    /** Sets diagnostic text, escaped where the database's encoding cannot hold it. */
+    public Parameters addCause(@Nullable String cause) throws SQLException {
+        return add(cause == null ? null : DatabaseEncoding.escape(cause, statement.getConnection()));
+    }
+
+    /** As {@link #addCause}, for an array whose elements may be null. */
+    public Parameters addCauses(String[] causes) throws SQLException {
+        String[] escaped = causes.clone();
+        for (int i = 0; i < escaped.length; i++) {
+            if (escaped[i] != null) {
+                escaped[i] = DatabaseEncoding.escape(escaped[i], statement.getConnection());
+            }
+        }
+        return add(escaped);
+    }
+
+    Parameters add(@Nullable UUID value) throws SQLException {
+        statement.setObject(++set, value, Types.OTHER);
+        return this;
+    }
+
+    public Parameters add(int[] value) throws SQLException {
+        statement.setObject(++set, value);
+        return this;
+    }
+
+    public Parameters add(String[] value) throws SQLException {
+        statement.setObject(++set, value);
+        return this;
+    }
+
+    public Parameters add(boolean[] value) throws SQLException {
+        statement.setObject(++set, value);
+        return this;
+    }
+
+    /** The number of the parameter that is to be set next, for others to set it. */
+    public int next() {
+        return set + 1;
+    }
+
+    /** Tells that others set so many. */
+    public void passed(int count) {
+        set += count;
+    }
+
+    public Parameters add(long[] value) throws SQLException {
+        statement.setObject(++set, value);
+        return this;
+    }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.jdbc;
+
+import dev.fanout.StartRefusedException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+
+/**
+ * What was found out about the server and the session's role.
+ *
+ * @param version the number, such as 170011
+ * @param shown the same for people
+ * @param readOnly whether sessions can't write
+ * @param role the role that statements run as
+ * @param hasSchema whether the schema is there
+ * @param mayUse whether the role may use it
+ * @param hasHistory whether it has a history of migrations
+ */
+public record ServerInfo(
+        int version,
+        String shown,
+        boolean readOnly,
+        String role,
+        boolean hasSchema,
+        boolean mayUse,
+        boolean hasHistory) {
+
+    private static final int OLDEST = 150_000;
+
+    public static ServerInfo read(StoreContext storeContext) {
+        return storeContext.sessions().autocommit("looking at the server", connection -> {
+            storeContext.channelNames(connection);
+            return read(connection, storeContext.statements().get("jdbc/check-server"));
+        });
+    }
+
+    private static ServerInfo read(Connection connection, String sql) throws SQLException {
+        try (PreparedStatement ask = connection.prepareStatement(sql);
+                ResultSet row = ask.executeQuery()) {
+            row.next();
+            refuseUnsupportedSettings(connection, row);
+            return new ServerInfo(
+                    row.getInt("version_num"),
+                    row.getString("version"),
+                    row.getBoolean("read_only"),
+                    row.getString("role"),
+                    row.getBoolean("has_schema"),
+                    row.getBoolean("may_use"),
+                    row.getBoolean("has_history"));
+        }
+    }
+
+    private static void refuseUnsupportedSettings(Connection connection, ResultSet row) throws SQLException {
+        if (connection.isReadOnly()) {
+            throw new StartRefusedException("the DataSource returns read-only connections, and the store writes:"
+                    + " remove readOnly=true from the JDBC URL and from the pool's settings");
+        }
+        if (!row.getBoolean("array_nulls")) {
+            throw new StartRefusedException("array_nulls is off, so the server would read a null in an array parameter"
+                    + " as the text NULL: set array_nulls to on for this role or database");
+        }
+        // Only the first installation parses a string literal with a backslash.
+        if (!row.getBoolean("standard_strings") && !row.getBoolean("has_history")) {
+            throw new StartRefusedException("standard_conforming_strings is off, and the schema cannot be installed"
+                    + " that way: set standard_conforming_strings to on for this role or database");
+        }
+    }
+
+    /**
+     * Refuses a server that can't carry a store.
+     *
+     * @return this
+     * @throws StartRefusedException if it is too old or read-only
+     */
+    public ServerInfo check() {
+        if (version < OLDEST) {
+            throw new StartRefusedException("PostgreSQL " + shown + " is older than 15, the oldest supported: upgrade");
+        }
+        if (readOnly) {
+            throw new StartRefusedException("sessions of role " + role + " are read-only, and a store writes:"
+                    + " set default_transaction_read_only to off, and the pool's read-only flag");
+        }
+        return this;
+    }
+}

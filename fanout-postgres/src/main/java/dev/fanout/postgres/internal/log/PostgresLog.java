@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.log;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Log;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.StreamPartition;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads slabs of published streams, each in one statement: a read of several would skip what is removed between two. */
+public final class PostgresLog implements Log {
+
+    private final StoreContext storeContext;
+
+    /**
+     * Makes the log.
+     *
+     * @param storeContext the shared parts of the store
+     */
+    public PostgresLog(StoreContext storeContext) {
+        this.storeContext = storeContext;
+    }
+
+    @Override
+    public Slab read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
+        return storeContext
+                .sessions()
+                .autocommit(
+                        "reading the log",
+                        connection -> delay.isZero()
+                                ? all(connection, partition, from, limit, bytes)
+                                : due(connection, partition, from, limit, bytes, delay));
+    }
+
+    private Slab all(Connection connection, StreamPartition partition, long from, int limit, long bytes)
+            throws SQLException {
+        String sql = storeContext.statements().chain("jdbc/plan-by-index", "log/read-log");
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            place(Parameters.of(statement), partition, from).add(limit).add(bytes);
+            try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
+                return slab(rows, false);
+            }
+        } catch (SQLException e) {
+            throw SqlFailures.ofReading("reading the log", e);
+        }
+    }
+
+    private Slab due(Connection connection, StreamPartition partition, long from, int limit, long bytes, Duration delay)
+            throws SQLException {
+        String sql = storeContext.statements().chain("jdbc/plan-by-index", "log/read-due-log");
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            Parameters parameters = Parameters.of(statement).add(EventRowMapper.micros(delay));
+            place(parameters, partition, from).add(limit);
+            place(parameters, partition, from).add(bytes).add(limit);
+            try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
+                return slab(rows, true);
+            }
+        } catch (SQLException e) {
+            throw SqlFailures.ofReading("reading the log", e);
+        }
+    }
+
+    private static Parameters place(Parameters parameters, StreamPartition partition, long from) throws SQLException {
+        return parameters.add(partition.stream()).add(partition.partition()).add(from);
+    }
+
+    private Slab slab(ResultSet rows, boolean delayed) throws SQLException {
+        EventRowMapper events = new EventRowMapper(storeContext.codec());
+        List<LogRecord> records = new ArrayList<>();
+        Duration dueIn = null;
+        while (rows.next()) {
+            long wait = delayed ? rows.getLong(16) : 0;
+            if (delayed && !rows.wasNull()) {
+                dueIn = Duration.of(wait, ChronoUnit.MICROS);
+            } else {
+                records.add(events.record(rows, 1, rows.getString(14), rows.getLong(15)));
+            }
+        }
+        return new Slab(records, Optional.ofNullable(dueIn));
+    }
+
+    @Override
+    public Optional<Event> event(EntityRef entity, long version) {
+        String sql = storeContext.statements().get("log/read-event");
+        return storeContext.sessions().autocommit("reading an event", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(entity.tenant())
+                        .add(entity.type())
+                        .add(entity.id())
+                        .add(version);
+                try (ResultSet row = statement.executeQuery()) {
+                    return row.next()
+                            ? Optional.of(new EventRowMapper(storeContext.codec())
+                                    .record(row, 1, row.getString(14), 0)
+                                    .event())
+                            : Optional.empty();
+                }
+            } catch (SQLException e) {
+                throw SqlFailures.ofReading("reading an event", e);
+            }
+        });
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.log;
+
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
+import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Retention;
+import dev.fanout.spi.StreamPartition;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+
+/** Old records go, a batch at a time, in one round trip that ends with the fence. */
+public final class PostgresRetention implements Retention {
+
+    /** Into how many lines of queues a record went, as far as one batch forgets it; the next ones forget the rest. */
+    private static final int LINES = 64;
+
+    private final StoreContext storeContext;
+    private final Sessions sessions;
+    private final Statements statements;
+    private final PipelinedTransactions steps;
+
+    /**
+     * Makes the retention.
+     *
+     * @param storeContext the shared parts of the store
+     */
+    public PostgresRetention(StoreContext storeContext) {
+        this.storeContext = storeContext;
+        this.sessions = storeContext.sessions();
+        this.statements = storeContext.statements();
+        this.steps = new PipelinedTransactions(sessions);
+    }
+
+    @Override
+    public Instant now() {
+        return sessions.autocommit("reading the clock", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("log/read-clock"))) {
+                return Instant.EPOCH.plus(MultiResults.of(statement).number(), ChronoUnit.MICROS);
+            }
+        });
+    }
+
+    @Override
+    public Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
+        awaitAttaching(partition, from);
+        return steps.run("removing old records", lease, (connection, opening, answersOfOpening) -> {
+            String sql = statements.chain(opening, "log/remove-records", "log/prune-delivered", "log/demand-lease");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                bind(lease, partition, from, before, limit, statement);
+                return batch(MultiResults.of(statement).skip(answersOfOpening).rows());
+            }
+        });
+    }
+
+    private void awaitAttaching(StreamPartition partition, long from) {
+        steps.run("waiting for who attaches a child", (connection, opening, answersOfOpening) -> {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.chain(opening, "log/await-attaching"))) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(partition.stream())
+                        .add(partition.partition())
+                        .add(from);
+                return statement.execute();
+            }
+        });
+    }
+
+    private void bind(
+            Lease lease, StreamPartition partition, long from, Instant before, int limit, PreparedStatement statement)
+            throws SQLException {
+        long moment = ChronoUnit.MICROS.between(Instant.EPOCH, before);
+        int stream = partition.stream();
+        int slice = partition.partition();
+        Parameters.of(statement)
+                // begin-step, begin-engine
+                .add(storeContext.idleTimeout())
+                // remove-records
+                .add(stream)
+                .add(slice)
+                .add(from)
+                .add(stream)
+                .add(slice)
+                .add(from)
+                .add(moment)
+                .add(limit)
+                .add(moment)
+                .add(stream)
+                .add(slice)
+                .add(from)
+                // prune-delivered
+                .add(stream)
+                .add(slice)
+                .add(from)
+                .add(slice)
+                .add(stream)
+                .add(stream)
+                .add(limit * LINES)
+                // demand-lease
+                .add(lease.resource())
+                .add(lease.node())
+                .add(lease.token());
+    }
+
+    private static Batch batch(ResultSet row) throws SQLException {
+        row.next();
+        return new Batch(row.getLong(1), row.getLong(2));
+    }
+}

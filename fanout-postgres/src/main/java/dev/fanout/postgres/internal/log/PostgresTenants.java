@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.log;
+
+import dev.fanout.Event;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Tenants;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads what was published by tenant, a page in one statement. */
+public final class PostgresTenants implements Tenants {
+
+    private final StoreContext storeContext;
+
+    /**
+     * Makes the access to the events of tenants.
+     *
+     * @param storeContext the shared parts of the store
+     */
+    public PostgresTenants(StoreContext storeContext) {
+        this.storeContext = storeContext;
+    }
+
+    @Override
+    public List<Event> read(int stream, String tenant, long after, int limit, long bytes) {
+        String sql = storeContext.statements().chain("jdbc/plan-by-index", "log/read-tenant-log");
+        return storeContext.sessions().autocommit("reading events of a tenant", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(stream)
+                        .add(tenant)
+                        .add(after)
+                        .add(limit)
+                        .add(bytes);
+                try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
+                    return events(rows);
+                }
+            } catch (SQLException e) {
+                throw SqlFailures.ofReading("reading events of a tenant", e);
+            }
+        });
+    }
+
+    private List<Event> events(ResultSet rows) throws SQLException {
+        EventRowMapper rowsOfPage = new EventRowMapper(storeContext.codec());
+        List<Event> events = new ArrayList<>();
+        while (rows.next()) {
+            events.add(rowsOfPage
+                    .record(rows, 1, rows.getString(14), rows.getLong(15))
+                    .event()
+                    .in(rows.getInt(16)));
+        }
+        return events;
+    }
+}

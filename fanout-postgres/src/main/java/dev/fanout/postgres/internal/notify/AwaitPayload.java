@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.notify;
+
+import dev.fanout.spi.Wakes.Awaited;
+import java.util.Optional;
+
+/** What is waited for, as a notification says it: {@code child/partition/entity/version}. No name of a child has a slash in it. */
+final class AwaitPayload {
+
+    private static final int PARTS = 4;
+    private static final int HEX = 16;
+
+    private AwaitPayload() {}
+
+    static String of(Awaited awaited) {
+        return String.join(
+                "/",
+                awaited.child(),
+                Integer.toString(awaited.partition()),
+                Long.toHexString(awaited.entity()),
+                Long.toString(awaited.version()));
+    }
+
+    /** Any user of the database may notify: what can't be read is nothing. */
+    static Optional<Awaited> read(String words) {
+        String[] parts = words.split("/", -1);
+        try {
+            return parts.length == PARTS
+                    ? Optional.of(new Awaited(
+                            parts[0],
+                            Integer.parseInt(parts[1]),
+                            Long.parseUnsignedLong(parts[2], HEX),
+                            Long.parseLong(parts[3])))
+                    : Optional.empty();
+        } catch (NumberFormatException notOurs) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.queue;
+
+import dev.fanout.EntityRef;
+import dev.fanout.ParkedEntity;
+import dev.fanout.postgres.internal.cursor.EnqueueCall;
+import dev.fanout.postgres.internal.cursor.PostgresParked;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Blocks;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Parked.Wish;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Entities that are blocked for instances of queues. Their owners write them with their steps ({@link EnqueueCall}).
+ *
+ * @param storeContext the shared parts of the store
+ */
+record PostgresBlocks(StoreContext storeContext) implements Blocks {
+
+    @Override
+    public List<Block> of(String queue, int partition) {
+        return storeContext.sessions().autocommit("reading blocked entities", connection -> {
+            try (PreparedStatement statement = prepare(connection, "jdbc/plan-by-index", "queue/read-blocks")) {
+                Parameters.of(statement).add(queue).add(partition);
+                return MultiResults.of(statement).skip(1).all(PostgresBlocks::block);
+            }
+        });
+    }
+
+    private static Block block(ResultSet row) throws SQLException {
+        return new Block(row.getLong(1), row.getLong(2), row.getInt(3), row.getBoolean(4), row.getString(5));
+    }
+
+    @Override
+    public List<LogRecord> undecided(long instance, long entityNo, long after, int limit, long bytes) {
+        return storeContext.sessions().autocommit("reading undecided events", connection -> {
+            try (PreparedStatement statement = prepare(connection, "jdbc/plan-by-index", "queue/read-undecided")) {
+                Parameters.of(statement)
+                        .add(instance)
+                        .add(entityNo)
+                        .add(after)
+                        .add(limit)
+                        .add(bytes);
+                EventRowMapper events = new EventRowMapper(storeContext.codec());
+                return MultiResults.of(statement)
+                        .skip(1)
+                        .all(row -> events.record(row, 1, row.getString(14), row.getLong(15)));
+            }
+        });
+    }
+
+    @Override
+    public List<ParkedEntity> parked(String queue, String tenant, String id, int limit) {
+        return storeContext.sessions().autocommit("listing parked entities", connection -> {
+            try (PreparedStatement statement = prepare(connection, "queue/list-parked-blocks")) {
+                Parameters.of(statement).add(queue).add(tenant).add(id).add(limit);
+                return MultiResults.of(statement).all(PostgresParked::entity);
+            }
+        });
+    }
+
+    @Override
+    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish wish) {
+        return storeContext.sessions().<Long, RuntimeException>transaction("asking for parked entities", connection -> {
+            try (PreparedStatement statement = prepare(connection, "jdbc/begin-open", "queue/lock-instance")) {
+                Parameters.of(statement).add(queue).add(tenant).add(id);
+                List<Long> locked = MultiResults.of(statement).skip(1).all(row -> row.getLong(1));
+                return locked.isEmpty() ? 0 : unpark(connection, locked.get(0), entity, wish);
+            }
+        });
+    }
+
+    private long unpark(Connection connection, long instance, Optional<EntityRef> entity, Wish wish)
+            throws SQLException {
+        try (PreparedStatement statement = prepare(connection, "queue/unpark-blocks")) {
+            Parameters.of(statement)
+                    .add(instance)
+                    .add(entity.map(EntityRef::tenant).orElse(null))
+                    .add(entity.map(EntityRef::type).orElse(null))
+                    .add(entity.map(EntityRef::id).orElse(null))
+                    .add(wish == Wish.DISCARD);
+            return MultiResults.of(statement).number();
+        }
+    }
+
+    private PreparedStatement prepare(Connection connection, String... names) throws SQLException {
+        return connection.prepareStatement(storeContext.statements().chain(names));
+    }
+}

@@ -1,0 +1,381 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.queue;
+
+import dev.fanout.Queue.Depth;
+import dev.fanout.postgres.internal.jdbc.DedicatedConnection;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
+import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Claims;
+import dev.fanout.spi.LogRecord;
+import java.sql.Array;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Claims and acknowledgements, each in one round trip. An acknowledgement's commit waits for the disk. That of a usual claim does not: if
+ * a crash of the server loses it, its items only come again.
+ *
+ * <p>Leases are renewed on a dedicated connection, opened at the first renewal, so that a running handler keeps its item while the
+ * pool is exhausted. If no such connection can be opened, renewal uses the pool.
+ */
+public final class PostgresClaims implements Claims {
+
+    private static final String RENEWING = "renewing the leases of items";
+    private static final Duration RENEWAL_TIMEOUT = Duration.ofSeconds(5);
+
+    private final StoreContext storeContext;
+    private final Sessions sessions;
+    private final Statements statements;
+    private final PipelinedTransactions steps;
+    private final DedicatedConnection renewals;
+    private final Object stampLock = new Object();
+    private String stamp = "";
+    private long generation;
+
+    /**
+     * Makes the access to claims.
+     *
+     * @param storeContext the shared parts of the store
+     */
+    public PostgresClaims(StoreContext storeContext) {
+        this.storeContext = storeContext;
+        this.sessions = storeContext.sessions();
+        this.statements = storeContext.statements();
+        this.steps = new PipelinedTransactions(sessions);
+        this.renewals = new DedicatedConnection(storeContext.direct(), "lease renewal", RENEWAL_TIMEOUT);
+    }
+
+    @Override
+    public Optional<Line> line(String queue, String tenant, String id) {
+        return sessions.autocommit("finding an instance", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/find-line"))) {
+                Parameters.of(statement).add(queue).add(tenant).add(id);
+                return all(statement.executeQuery(), PostgresClaims::line).stream()
+                        .findFirst();
+            }
+        });
+    }
+
+    @Override
+    public List<Line> lines(String queue, long after, int limit) {
+        return sessions.autocommit("finding lines with items", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "queue/find-lines");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(after).add(queue).add(limit);
+                return all(MultiResults.of(statement).skip(1).rows(), PostgresClaims::line);
+            }
+        });
+    }
+
+    private static Line line(ResultSet row) throws SQLException {
+        return new Line(row.getLong(1), row.getString(2), row.getString(3));
+    }
+
+    @Override
+    public List<Claim> claimPlain(List<Long> lines, int most, Duration lease) {
+        return steps.run("claiming items", (connection, opening, answers) -> {
+            String sql = statements.chain(opening, "queue/claim-lines", "queue/read-data-stamp");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(most)
+                        .add(numbers(lines, Long::longValue))
+                        .add(most)
+                        .add(EventRowMapper.micros(lease));
+                return stamped(MultiResults.of(statement).skip(answers), PostgresClaims::claim);
+            }
+        });
+    }
+
+    @Override
+    public List<Claim> claim(List<Long> lines, int most, Duration lease, int attempts) {
+        return steps.run("claiming items", (connection, opening, answers) -> {
+            String sql =
+                    statements.chain(opening, "jdbc/commit-durably", "queue/claim-odd-lines", "queue/read-data-stamp");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(numbers(lines, Long::longValue))
+                        .add(most)
+                        .add(EventRowMapper.micros(lease))
+                        .add(attempts);
+                return stamped(MultiResults.of(statement).skip(answers + 1), PostgresClaims::claim);
+            }
+        });
+    }
+
+    /** Reads the current result, then the data stamp that follows it. */
+    private <R> List<R> stamped(MultiResults answers, Reader<R> reader) throws SQLException {
+        List<R> rows = all(answers.rows(), reader);
+        String now = answers.skip(1).all(row -> row.getString(1)).get(0);
+        synchronized (stampLock) {
+            if (!stamp.isEmpty() && !stamp.equals(now)) {
+                generation++;
+            }
+            stamp = now;
+        }
+        return rows;
+    }
+
+    @Override
+    public long generation() {
+        synchronized (stampLock) {
+            return generation;
+        }
+    }
+
+    private static Claim claim(ResultSet row) throws SQLException {
+        return new Claim(row.getLong(1), row.getLong(2), row.getInt(3), row.getLong(4), row.getLong(5), row.getLong(6));
+    }
+
+    @Override
+    public List<LogRecord> events(List<Claim> claims) {
+        return sessions.autocommit("reading claimed events", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "queue/read-item-numbers", "queue/read-events");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                long[] entities = numbers(claims, Claim::entityNo);
+                long[] versions = numbers(claims, Claim::version);
+                Parameters.of(statement)
+                        .add(numbers(claims, Claim::line))
+                        .add(entities)
+                        .add(versions)
+                        .add(entities)
+                        .add(versions);
+                return events(claims, MultiResults.of(statement).skip(1));
+            } catch (SQLException e) {
+                throw SqlFailures.ofReading("reading claimed events", e);
+            }
+        });
+    }
+
+    private record EventKey(long entityNo, long version) {}
+
+    private List<LogRecord> events(List<Claim> claims, MultiResults answers) throws SQLException {
+        ResultSet numbers = answers.rows();
+        numbers.next();
+        int incarnation = numbers.getInt(1);
+        Long[] sequences = (Long[]) numbers.getArray(2).getArray();
+        Map<EventKey, Long> byEvent = new HashMap<>();
+        for (int i = 0; i < sequences.length; i++) {
+            byEvent.merge(new EventKey(claims.get(i).entityNo(), claims.get(i).version()), sequences[i], Math::max);
+        }
+        EventRowMapper events = new EventRowMapper(storeContext.codec());
+        return answers.skip(1).all(row -> {
+            long sequence = byEvent.getOrDefault(new EventKey(row.getLong(3), row.getLong(4)), 0L);
+            return events.record(row, 1, row.getString(14), sequence, incarnation);
+        });
+    }
+
+    @Override
+    public List<Claim> acknowledge(List<Claim> claims) {
+        List<Claim> first =
+                claims.stream().filter(claim -> claim.attempt() == 1).toList();
+        List<Claim> elsewhere = new ArrayList<>(first.isEmpty() ? first : acknowledgeInLines(first));
+        claims.stream().filter(claim -> claim.attempt() > 1).forEach(elsewhere::add);
+        return elsewhere.isEmpty() ? elsewhere : settleHeld(elsewhere);
+    }
+
+    /** Returns those that were not in their lines. */
+    private List<Claim> acknowledgeInLines(List<Claim> claims) {
+        Map<Long, List<Claim>> lines = claims.stream().collect(Collectors.groupingBy(Claim::line));
+        long[] instances = new long[lines.size()];
+        int[] firsts = new int[lines.size()];
+        int[] lasts = new int[lines.size()];
+        long[] newest = new long[lines.size()];
+        long[] items = new long[claims.size()];
+        int line = 0;
+        int item = 0;
+        for (Map.Entry<Long, List<Claim>> one : lines.entrySet()) {
+            instances[line] = one.getKey();
+            firsts[line] = item + 1;
+            for (Claim claim : one.getValue()) {
+                items[item++] = claim.no();
+                newest[line] = Math.max(newest[line], claim.asOf());
+            }
+            lasts[line++] = item;
+        }
+        return steps.run("acknowledging items", (connection, opening, answers) -> {
+            String sql = statements.chain(opening, "jdbc/commit-durably", "queue/acknowledge-items");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(instances)
+                        .add(firsts)
+                        .add(lasts)
+                        .add(newest)
+                        .add(items)
+                        .add(items.length);
+                return others(
+                        claims, MultiResults.of(statement).skip(answers + 1).rows());
+            }
+        });
+    }
+
+    private static List<Claim> others(List<Claim> claims, ResultSet answer) throws SQLException {
+        try (ResultSet row = answer) {
+            row.next();
+            Array some = row.getArray(1);
+            if (some == null) {
+                return List.of();
+            }
+            Set<Object> there = Set.of((Object[]) some.getArray());
+            return claims.stream().filter(claim -> !there.contains(claim.no())).toList();
+        }
+    }
+
+    private List<Claim> settleHeld(List<Claim> claims) {
+        return steps.run("acknowledging items", (connection, opening, answers) -> {
+            String sql = statements.chain(opening, "jdbc/commit-durably", "queue/settle-held");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                items(Parameters.of(statement).add(storeContext.idleTimeout()), claims);
+                return at(claims, MultiResults.of(statement).skip(answers + 1).rows());
+            }
+        });
+    }
+
+    @Override
+    public List<Claim> hold(List<Claim> claims, Holding how) {
+        if (!how.inFlight()) {
+            return steps.run("taking items back", holding(claims, how, "jdbc/commit-durably"));
+        }
+        PipelinedTransactions.Step<List<Claim>> renewal = holding(claims, how, "queue/commit-locally");
+        if (!renewals.tryOpen()) {
+            return steps.run(RENEWING, renewal);
+        }
+        return renewals.run(RENEWING, connection -> {
+            connection.setAutoCommit(false);
+            List<Claim> lost = renewal.on(connection, "jdbc/begin-engine", 2);
+            connection.commit();
+            return lost;
+        });
+    }
+
+    private PipelinedTransactions.Step<List<Claim>> holding(List<Claim> claims, Holding how, String commit) {
+        return (connection, opening, answers) -> {
+            String sql = statements.chain(opening, commit, "queue/hold-items");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                items(Parameters.of(statement).add(storeContext.idleTimeout()), claims)
+                        .add(how.inFlight() ? "IN_FLIGHT" : "WAITING")
+                        .add(EventRowMapper.micros(how.after()))
+                        .add(how.failed() ? 1 : 0)
+                        .add(how.failed() ? how.attempts() : Integer.MAX_VALUE)
+                        .addCause(how.cause());
+                return at(claims, MultiResults.of(statement).skip(answers + 1).rows());
+            }
+        };
+    }
+
+    /** Closes the connection that renews leases. */
+    public void close() {
+        renewals.close();
+    }
+
+    private static Parameters items(Parameters parameters, List<Claim> claims) throws SQLException {
+        return parameters
+                .add(numbers(claims, Claim::line))
+                .add(numbers(claims, Claim::no))
+                .add(numbers(claims, Claim::entityNo))
+                .add(attempts(claims))
+                .add(numbers(claims, Claim::asOf));
+    }
+
+    private static List<Claim> at(List<Claim> claims, ResultSet places) throws SQLException {
+        return all(places, row -> claims.get(row.getInt(1) - 1));
+    }
+
+    @Override
+    public List<Dead> dead(Collection<Long> lines, int limit) {
+        return sessions.autocommit("listing dead items", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "queue/list-dead", "queue/read-data-stamp");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(limit).add(numbers(List.copyOf(lines), Long::longValue));
+                return stamped(MultiResults.of(statement).skip(1), PostgresClaims::dead);
+            }
+        });
+    }
+
+    private static Dead dead(ResultSet row) throws SQLException {
+        Claim claim = new Claim(row.getLong(7), row.getLong(1), row.getInt(2), row.getLong(5), row.getLong(6), 0);
+        String cause = row.getString(4);
+        return new Dead(claim, cause == null ? "" : cause, EventRowMapper.instant(row.getLong(3)));
+    }
+
+    @Override
+    public long requeue(long line, Optional<List<Long>> items) {
+        return sessions.autocommit("requeueing dead items", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/requeue-dead"))) {
+                Parameters.of(statement)
+                        .add(line)
+                        .add(items.isEmpty())
+                        .add(numbers(items.orElse(List.of()), Long::longValue));
+                return MultiResults.of(statement).number();
+            }
+        });
+    }
+
+    @Override
+    public List<Depth> depths(String queue, String tenant, Optional<String> id, int limit) {
+        return sessions.autocommit("counting what waits", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "queue/read-depths");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(queue)
+                        .add(tenant)
+                        .add(id.orElse(null))
+                        .add(id.orElse(null))
+                        .add(limit);
+                return all(MultiResults.of(statement).skip(1).rows(), PostgresClaims::depth);
+            }
+        });
+    }
+
+    private static Depth depth(ResultSet row) throws SQLException {
+        Duration age = Duration.of(Math.max(0, row.getLong(5)), ChronoUnit.MICROS);
+        return new Depth(row.getString(1), row.getString(2), row.getLong(3), row.getLong(4), age);
+    }
+
+    private static <E> long[] numbers(List<E> all, ToLongFunction<E> of) {
+        return all.stream().mapToLong(of).toArray();
+    }
+
+    private static int[] attempts(List<Claim> claims) {
+        return IntStream.range(0, claims.size())
+                .map(i -> claims.get(i).attempt())
+                .toArray();
+    }
+
+    /** Reads a row. */
+    @FunctionalInterface
+    private interface Reader<R> {
+        R of(ResultSet row) throws SQLException;
+    }
+
+    private static <R> List<R> all(ResultSet answer, Reader<R> reader) throws SQLException {
+        try (ResultSet rows = answer) {
+            List<R> all = new ArrayList<>();
+            while (rows.next()) {
+                all.add(reader.of(rows));
+            }
+            return all;
+        }
+    }
+}

@@ -1,0 +1,365 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.rebuild;
+
+import dev.fanout.Rebuild.Form;
+import dev.fanout.Rebuild.State;
+import dev.fanout.StartRefusedException;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.topology.AttachStatements;
+import dev.fanout.postgres.internal.topology.LayoutRegistry;
+import dev.fanout.spi.Attachments.Stored;
+import dev.fanout.spi.FencedException;
+import dev.fanout.spi.History.Order;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Rebuilding;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Upstream;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Begins and ends what a rebuild fills: attachments that come, take the place of others, and go. Each change is one transaction that
+ * waits for the disk, and locks as everybody does: stream, attachments, leases.
+ */
+final class RebuildTransitions {
+
+    /** A copy that is further behind than this has not caught up yet, and nobody is made to wait for it. */
+    private static final long CLOSE = 1_000;
+
+    /** How often to look whether it has, while the child that it replaces stands still: some tenths of a second in all. */
+    private static final int LOOKS = 500;
+
+    private final StoreContext storeContext;
+    private final Sessions sessions;
+    private final Statements statements;
+    private final AttachStatements attachStatements;
+
+    RebuildTransitions(StoreContext storeContext) {
+        this.storeContext = storeContext;
+        this.sessions = storeContext.sessions();
+        this.statements = storeContext.statements();
+        this.attachStatements = new AttachStatements(statements);
+    }
+
+    private record Child(
+            int attachment, boolean paused, @Nullable String rebuilding, boolean cancelled) {}
+
+    private record Filled(int attachment, int generation) {}
+
+    boolean begin(Order order) {
+        long events = sessions.autocommit("counting events", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/count-history"))) {
+                return MultiResults.of(statement).number();
+            }
+        });
+        String channel = storeContext.channelNames().released();
+        return sessions.<Boolean, RuntimeException>transaction("rebuilding " + order.child(), connection -> {
+            update(connection, "jdbc/begin-open");
+            Child child = lock(connection, order.child());
+            if (child == null || !isFree(order, child)) {
+                refuseIfDetached(order, child);
+                return false;
+            }
+            checkUpstream(connection, order.child());
+            boolean beside = order.form() != Form.IN_PLACE;
+            if (!beside) {
+                update(connection, "rebuild/forget-failures", order.child());
+            }
+            Filled filled = fill(connection, beside ? "rebuild/attach-copy" : "rebuild/renew-attachment", order);
+            if (beside) {
+                attachStatements.checkRoom(connection, order.child());
+            }
+            if (!beside) {
+                update(connection, "topology/raise-tokens", order.child());
+            }
+            anchor(connection, child, filled);
+            if (!beside && !order.effects()) {
+                follow(connection, child, filled.attachment());
+            }
+            store(connection, order, filled, events, forget(connection, order.child()));
+            update(connection, "topology/notify-released", channel);
+            return true;
+        });
+    }
+
+    private @Nullable Child lock(Connection connection, String child) throws SQLException {
+        update(connection, "rebuild/lock-child-stream", child);
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/lock-child"))) {
+            Parameters.of(statement).add(child);
+            try (ResultSet row = statement.executeQuery()) {
+                return row.next()
+                        ? new Child(row.getInt(1), row.getBoolean(2), row.getString(3), row.getBoolean(4))
+                        : null;
+            }
+        }
+    }
+
+    private void checkUpstream(Connection connection, String child) throws SQLException {
+        List<Stored> all = new LayoutRegistry(statements).children(connection);
+        all.stream()
+                .map(Stored::attachment)
+                .filter(one -> one.child().equals(child))
+                .forEach(one -> Upstream.checkRebuildable(one, all));
+    }
+
+    private static void refuseIfDetached(Order order, @Nullable Child child) {
+        if (child == null) {
+            throw new StartRefusedException(
+                    "child '" + order.child() + "' is not rebuilt: it is not attached; attach it first");
+        }
+    }
+
+    private void anchor(Connection connection, Child child, Filled filled) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/anchor-cursors"))) {
+            Parameters.of(statement).add(child.attachment()).add(filled.attachment());
+            statement.executeUpdate();
+        }
+    }
+
+    /** What is to be done again comes as new. */
+    private void follow(Connection connection, Child child, int next) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/follow-attachment"))) {
+            Parameters.of(statement)
+                    .add(child.attachment())
+                    .add(child.attachment())
+                    .add(next);
+            statement.executeUpdate();
+        }
+    }
+
+    private static boolean isFree(Order order, Child child) {
+        String refused = "child '" + order.child() + "' is not rebuilt: ";
+        if (child.paused()) {
+            throw new StartRefusedException(refused + "it stands still, and nobody would fill it; resume it first");
+        }
+        if (child.cancelled()) {
+            throw new StartRefusedException(refused + "the rebuild " + child.rebuilding()
+                    + " that was called off is dropping its copy; start again when it is over");
+        }
+        if (child.rebuilding() != null
+                && !child.rebuilding().equals(order.form().name())) {
+            throw new StartRefusedException(refused + "a rebuild " + child.rebuilding() + " is under way, and not "
+                    + order.form() + "; wait for it, or cancel it");
+        }
+        return child.rebuilding() == null;
+    }
+
+    private Filled fill(Connection connection, String how, Order order) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get(how))) {
+            Parameters.of(statement).add(order.epoch()).add(order.child());
+            try (ResultSet row = statement.executeQuery()) {
+                row.next();
+                return new Filled(row.getInt(1), row.getInt(2));
+            }
+        }
+    }
+
+    /** Returns the highest number that a copy of the child's store ever had. */
+    private int forget(Connection connection, String child) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/forget-rebuild"))) {
+            Parameters.of(statement).add(child);
+            try (ResultSet row = statement.executeQuery()) {
+                return row.next() ? row.getInt(1) : 0;
+            }
+        }
+    }
+
+    private void store(Connection connection, Order order, Filled filled, long events, int copies) throws SQLException {
+        boolean empties = order.form() == Form.IN_PLACE && order.empties();
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/begin-rebuild"))) {
+            Parameters.of(statement)
+                    .add(order.child())
+                    .add(order.form().name())
+                    .add((empties ? State.EMPTYING : State.FILLING).name())
+                    .add(order.effects())
+                    .add(events)
+                    .add(copies)
+                    .add(filled.attachment());
+            statement.executeUpdate();
+        }
+    }
+
+    boolean cancel(String child) {
+        String channel = storeContext.channelNames().released();
+        return sessions.<Boolean, RuntimeException>transaction("cancelling the rebuild of " + child, connection -> {
+            update(connection, "jdbc/begin-open");
+            lock(connection, child);
+            boolean cancelled = attachStatements.callOff(connection, child);
+            if (cancelled) {
+                update(connection, "topology/notify-released", channel);
+            }
+            return cancelled;
+        });
+    }
+
+    boolean emptied(Lease lease, Rebuilding rebuild) {
+        return sessions.<Boolean, RuntimeException>transaction(
+                "asking for the store of " + rebuild.child(), connection -> {
+                    update(connection, "jdbc/begin-open");
+                    lock(connection, rebuild.child());
+                    try (PreparedStatement statement =
+                            connection.prepareStatement(statements.get("rebuild/find-emptied"))) {
+                        Parameters.of(statement)
+                                .add(rebuild.child())
+                                .add(rebuild.generation())
+                                .add(rebuild.no())
+                                .add(lease.resource())
+                                .add(lease.node())
+                                .add(lease.token());
+                        try (ResultSet row = statement.executeQuery()) {
+                            if (!row.next()) {
+                                return false;
+                            }
+                            update(connection, "cursor/mark-rebuild", row.getInt(1));
+                            return true;
+                        }
+                    }
+                });
+    }
+
+    /**
+     * Lets a copy take its child's place, as soon as it has come as far in every partition: readers must not go back behind the cursor. The
+     * child stands still for the last steps, since its tokens are raised first; if the copy does not make it soon, it goes on.
+     */
+    boolean serve(Lease lease, Rebuilding rebuild) {
+        if (sessions.autocommit("comparing a copy", connection -> lag(connection, rebuild)) > CLOSE) {
+            return stay(lease);
+        }
+        String channel = storeContext.channelNames().released();
+        String copy = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
+        try {
+            return sessions.<Boolean, Behind>transaction("changing the copy of " + rebuild.child(), connection -> {
+                update(connection, "jdbc/begin-open");
+                Child serving = lock(connection, rebuild.child());
+                if (serving == null || serving.paused()) {
+                    throw new Behind();
+                }
+                update(connection, "topology/raise-tokens", rebuild.child());
+                catchUp(connection, rebuild);
+                update(connection, "topology/raise-tokens", copy);
+                update(connection, "rebuild/renew-parked", rebuild.no());
+                if (!rebuild.effects()) {
+                    follow(connection, serving, rebuild.attachment());
+                }
+                update(connection, "rebuild/keep-settings", rebuild.no());
+                update(connection, "rebuild/leave-copy", rebuild.no());
+                update(connection, "topology/remove-copy", rebuild.child());
+                try (PreparedStatement serve = connection.prepareStatement(statements.get("rebuild/serve-copy"))) {
+                    Parameters.of(serve).add(rebuild.child()).add(rebuild.no());
+                    serve.executeUpdate();
+                }
+                demand(connection, lease);
+                update(connection, "topology/notify-released", channel);
+                return true;
+            });
+        } catch (Behind behind) {
+            return stay(lease);
+        }
+    }
+
+    /** Changes nothing; but whoever has lost the lease hears of it, and does not ask for ever. */
+    private boolean stay(Lease lease) {
+        return sessions.autocommit("asking for " + lease.resource(), connection -> {
+            demand(connection, lease);
+            return false;
+        });
+    }
+
+    /** Ends a drill: nothing is delivered to its copy any more. */
+    boolean leave(Lease lease, Rebuilding rebuild) {
+        String channel = storeContext.channelNames().released();
+        String copy = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
+        try {
+            return sessions.<Boolean, Behind>transaction("ending the drill of " + rebuild.child(), connection -> {
+                update(connection, "jdbc/begin-open");
+                lock(connection, rebuild.child());
+                if (!endComparison(connection, rebuild)) {
+                    throw new Behind();
+                }
+                update(connection, "topology/raise-tokens", copy);
+                update(connection, "topology/remove-copy", copy);
+                demand(connection, lease);
+                update(connection, "topology/notify-released", channel);
+                return true;
+            });
+        } catch (Behind calledOff) {
+            return stay(lease);
+        }
+    }
+
+    private boolean endComparison(Connection connection, Rebuilding rebuild) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/end-comparison"))) {
+            Parameters.of(statement).add(rebuild.no());
+            try (ResultSet row = statement.executeQuery()) {
+                return row.next();
+            }
+        }
+    }
+
+    private void catchUp(Connection connection, Rebuilding rebuild) throws SQLException, Behind {
+        for (int look = 0; look < LOOKS; look++) {
+            if (lag(connection, rebuild) == 0) {
+                return;
+            }
+        }
+        throw new Behind();
+    }
+
+    /** As far as can be where a partition is not through with its history. */
+    private long lag(Connection connection, Rebuilding rebuild) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/copy-lag"))) {
+            Parameters.of(statement).add(rebuild.no());
+            try (ResultSet row = statement.executeQuery()) {
+                row.next();
+                long lag = row.getLong(1);
+                return row.wasNull() ? Long.MAX_VALUE : lag;
+            }
+        }
+    }
+
+    private void demand(Connection connection, Lease lease) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("log/demand-lease"))) {
+            Parameters.of(statement).add(lease.resource()).add(lease.node()).add(lease.token());
+            statement.execute();
+        } catch (SQLException e) {
+            if (SqlFailures.fenced(e)) {
+                throw new FencedException(lease);
+            }
+            throw e;
+        }
+    }
+
+    private void update(Connection connection, String name) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
+            statement.execute();
+        }
+    }
+
+    private void update(Connection connection, String name, String about) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
+            Parameters.of(statement).add(about);
+            statement.execute();
+        }
+    }
+
+    private void update(Connection connection, String name, int about) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
+            Parameters.of(statement).add(about);
+            statement.execute();
+        }
+    }
+
+    /** Rolls back. */
+    private static final class Behind extends Exception {
+        private static final long serialVersionUID = 1L;
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.schema;
+
+import dev.fanout.postgres.internal.jdbc.SchemaName;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Writes out what a DBA runs instead of letting the library migrate. */
+public final class DdlScript {
+
+    /** At most 54 characters, because PostgreSQL truncates names to 63 and the longest suffix has 9. */
+    private static final Pattern ROLE_PREFIX = Pattern.compile("(?!pg(_|$))[a-z_][a-z0-9_]{0,53}");
+
+    private final List<Migration> all = Migration.all();
+    private final SchemaName schema;
+    private final Statements statements;
+
+    /**
+     * Makes the script of a schema.
+     *
+     * @param schema the schema
+     */
+    public DdlScript(SchemaName schema) {
+        this.schema = schema;
+        this.statements = new Statements(schema);
+    }
+
+    /**
+     * Returns the install script with roles named after the schema. It warns if another database uses those roles.
+     *
+     * @return SQL for psql, to be run in one transaction
+     */
+    public String text() {
+        return install(schema.value());
+    }
+
+    /**
+     * Returns the install script with roles that the caller names. It warns if another database uses those roles.
+     *
+     * @param rolePrefix the first part of the three role names
+     * @return SQL for psql, to be run in one transaction
+     * @throws IllegalArgumentException if the prefix does not give valid role names
+     */
+    public String text(String rolePrefix) {
+        if (!ROLE_PREFIX.matcher(rolePrefix).matches()) {
+            throw new IllegalArgumentException("invalid role prefix '" + rolePrefix
+                    + "': use 1 to 54 lower-case letters, digits or '_', and don't start with a digit or 'pg_'");
+        }
+        return install(rolePrefix);
+    }
+
+    /**
+     * Returns the script with the migrations that follow a version.
+     *
+     * @param fromVersion the version that the schema has
+     * @return SQL for psql, to be run in one transaction
+     * @throws IllegalArgumentException if this release has no such version
+     */
+    public String upgrade(int fromVersion) {
+        String from = Integer.toString(fromVersion);
+        List<String> versions = all.stream().map(Migration::version).toList();
+        if (!versions.contains(from)) {
+            throw new IllegalArgumentException("unknown schema version " + from + ": this release knows " + versions
+                    + "; for a new schema use PostgresStore.script()");
+        }
+        return statements.text("script/upgrade-head.sql").replace("${from}", from)
+                + migrations(versions.indexOf(from) + 1, all.size());
+    }
+
+    /** Returns the migrations from one index up to, but excluding, another, each followed by its history row. */
+    String migrations(int from, int to) {
+        StringBuilder sql = new StringBuilder();
+        for (int i = from; i < to; i++) {
+            sql.append('\n').append(all.get(i).sql(statements)).append('\n').append(historyRow(i + 1, all.get(i)));
+        }
+        return sql.toString();
+    }
+
+    /** Returns the SQL that creates the history table unless it exists. */
+    String historyTable() {
+        return statements.text("script/history.sql");
+    }
+
+    private String install(String rolePrefix) {
+        return (statements.text("script/head.sql")
+                        + historyTable()
+                        + migrations(0, all.size())
+                        + statements.text("script/grants.sql"))
+                .replace("${roles}", rolePrefix);
+    }
+
+    private String historyRow(int rank, Migration migration) {
+        return statements
+                .text("script/history-row.sql")
+                .replace("${rank}", Integer.toString(rank))
+                .replace("${version}", migration.version())
+                .replace("${description}", migration.description())
+                .replace("${script}", migration.script())
+                .replace("${checksum}", Integer.toString(migration.checksum()));
+    }
+}

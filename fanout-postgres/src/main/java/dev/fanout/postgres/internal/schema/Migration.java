@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.schema;
+
+import dev.fanout.postgres.internal.jdbc.Statements;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32;
+
+/**
+ * One migration of the jar.
+ *
+ * @param version the number after V in its file's name
+ * @param script the file's name
+ * @param checksum what Flyway keeps in its history: the CRC32 of the lines without their ends
+ */
+record Migration(String version, String script, int checksum) {
+
+    private static final String FOLDER = "migration/";
+
+    /** The migration whose definition of {@code timeline()} works on every server. */
+    private static final String TIMELINE_FALLBACK = "V10__timeline_fallback.sql";
+
+    /** V1's definition, which V1 calls at once and which fails where the server refuses the WAL functions. */
+    private static final Pattern FIRST_TIMELINE =
+            Pattern.compile("create function \\S+\\.timeline\\(.*?\\$\\$;", Pattern.DOTALL);
+
+    /** All of them, in order. A file that is in the folder and not here fails a test. */
+    private static final String[] SCRIPTS = {
+        "V1__outbox_relay_projections.sql",
+        "V2__queues.sql",
+        "V3__claims.sql",
+        "V4__rebuild.sql",
+        "V5__views.sql",
+        "V6__tenants.sql",
+        "V7__rollup.sql",
+        "V8__restores.sql",
+        "V9__stable_plans.sql",
+        TIMELINE_FALLBACK,
+    };
+
+    static List<Migration> all() {
+        return Arrays.stream(SCRIPTS).map(Migration::of).toList();
+    }
+
+    private static Migration of(String script) {
+        String version = script.substring(1, script.indexOf("__"));
+        CRC32 crc = new CRC32();
+        Statements.raw(FOLDER + script).lines().forEach(line -> crc.update(line.getBytes(StandardCharsets.UTF_8)));
+        return new Migration(version, script, (int) crc.getValue());
+    }
+
+    /**
+     * Returns the SQL to run. For V1 this differs from the file, whose checksum existing databases have recorded and which
+     * therefore cannot change: the later definition of {@code timeline()} takes the place of the first.
+     */
+    String sql(Statements statements) {
+        String text = statements.text(path());
+        if (!script.equals(SCRIPTS[0])) {
+            return text;
+        }
+        return FIRST_TIMELINE
+                .matcher(text)
+                .replaceFirst(Matcher.quoteReplacement(statements.text(FOLDER + TIMELINE_FALLBACK)));
+    }
+
+    /** The file's name as words, as Flyway keeps it. */
+    String description() {
+        return script.substring(script.indexOf("__") + 2, script.length() - ".sql".length())
+                .replace('_', ' ');
+    }
+
+    /** The file's place below the module's resources. */
+    String path() {
+        return FOLDER + script;
+    }
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.schema;
+
+import dev.fanout.FanoutException;
+import dev.fanout.StartRefusedException;
+import dev.fanout.postgres.MigrationMode;
+import dev.fanout.postgres.internal.jdbc.PoolerDetector;
+import dev.fanout.postgres.internal.jdbc.Privileges;
+import dev.fanout.postgres.internal.jdbc.ServerInfo;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.ServiceConfigurationError;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings the schema to this release, or checks that it is current.
+ *
+ * <p>One query compares the history first, so a start with nothing to do needs no extra privileges or connections and loads
+ * no Flyway class. This class must therefore name no Flyway type; {@link FlywayMigrator} holds them all.
+ *
+ * <p>V1 is always applied directly, because its text is adjusted (see {@link Migration#sql}) while its recorded checksum is
+ * not. Flyway applies the later migrations. Where Flyway is absent or cannot load its PostgreSQL support, they are applied
+ * directly too, in one transaction and with the history rows that Flyway would write. Processes that start together wait
+ * for each other on transaction-level advisory locks.
+ */
+final class Migrations {
+
+    static final String HISTORY = "flyway_schema_history";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Migrations.class);
+
+    private static final String OWN_SCHEMA =
+            ": fanout needs a schema of its own. Remove the call of schema(..) to use the default, fanout, or name a schema"
+                    + " that is empty or does not exist yet";
+
+    private final StoreContext storeContext;
+    private final MigrationMode mode;
+
+    Migrations(StoreContext storeContext, MigrationMode mode) {
+        this.storeContext = storeContext;
+        this.mode = mode;
+    }
+
+    private record Done(String version, String script, int checksum, boolean success) {}
+
+    /**
+     * Makes the schema that of this release.
+     *
+     * @param serverInfo what was found out about the server
+     * @throws StartRefusedException if it is newer, was changed, or is older and may not be migrated
+     */
+    void bringUp(ServerInfo serverInfo) {
+        List<Migration> wanted = Migration.all();
+        List<Done> done = serverInfo.hasHistory() ? readHistory(serverInfo) : List.of();
+        compare(wanted, done);
+        if (done.size() == wanted.size()) {
+            return;
+        }
+        if (done.isEmpty()) {
+            refuseForeignObjects();
+        }
+        if (mode == MigrationMode.VALIDATE) {
+            throw new StartRefusedException("schema " + schema() + " has " + done.size() + " of the " + wanted.size()
+                    + " migrations of this release, and the mode is VALIDATE: let a DBA run the script of "
+                    + scriptFor(done) + ", or use MigrationMode.MIGRATE");
+        }
+        try {
+            migrate(serverInfo, wanted, done.isEmpty());
+        } catch (StartRefusedException e) {
+            throw e;
+        } catch (FanoutException e) {
+            if (!done.isEmpty() && e.getCause() instanceof SQLException sql && SqlFailures.forbidden(sql)) {
+                throw new StartRefusedException(
+                        "schema " + schema() + " needs an upgrade, which role " + serverInfo.role() + " may not run ("
+                                + SqlFailures.reason(sql) + "): start once as the schema's owner, or let a DBA run the"
+                                + " script of " + scriptFor(done),
+                        e);
+            }
+            throw Privileges.orElse(storeContext, serverInfo.role(), e);
+        }
+    }
+
+    private String scriptFor(List<Done> done) {
+        return done.isEmpty()
+                ? "PostgresStore.script()"
+                : "PostgresStore.upgradeScript(\"" + schema() + "\", "
+                        + done.get(done.size() - 1).version() + ")";
+    }
+
+    private void refuseForeignObjects() {
+        List<String> found = storeContext
+                .sessions()
+                .autocommit(
+                        "checking that schema " + schema() + " is empty",
+                        connection -> new SchemaChecks(storeContext).column(connection, "schema/foreign-objects"));
+        if (!found.isEmpty()) {
+            throw new StartRefusedException("schema " + schema() + " already holds other objects, such as "
+                    + String.join(", ", found) + OWN_SCHEMA);
+        }
+    }
+
+    private void compare(List<Migration> wanted, List<Done> done) {
+        if (!done.isEmpty() && !done.get(0).script().equals(wanted.get(0).script())) {
+            throw new StartRefusedException("schema " + schema() + " holds another application's Flyway history, which"
+                    + " begins with " + done.get(0).script() + OWN_SCHEMA);
+        }
+        if (done.size() > wanted.size()) {
+            Done newest = done.get(done.size() - 1);
+            throw new StartRefusedException("schema " + schema() + " is at version " + newest.version()
+                    + ", newer than this release, which knows version "
+                    + wanted.get(wanted.size() - 1).version() + ": upgrade fanout-postgres in this process");
+        }
+        for (int i = 0; i < done.size(); i++) {
+            compare(wanted.get(i), done.get(i));
+        }
+    }
+
+    private void compare(Migration wanted, Done done) {
+        if (!done.success()) {
+            throw new StartRefusedException("migration " + done.script() + " of schema " + schema()
+                    + " once failed: see its row in " + schema() + "." + HISTORY + ", repair, and remove the row");
+        }
+        if (!done.version().equals(wanted.version()) || done.checksum() != wanted.checksum()) {
+            throw new StartRefusedException("schema " + schema() + " was made by " + done.script() + " with checksum "
+                    + done.checksum() + ", this release has " + wanted.script() + " with " + wanted.checksum()
+                    + ": use the release that made it, or another schema");
+        }
+    }
+
+    private List<Done> readHistory(ServerInfo serverInfo) {
+        if (!serverInfo.mayUse()) {
+            throw Privileges.refused(storeContext, serverInfo.role(), "usage on schema " + schema());
+        }
+        try {
+            return storeContext.sessions().autocommit("reading the schema's history", this::readHistory);
+        } catch (FanoutException e) {
+            throw Privileges.orElse(storeContext, serverInfo.role(), e);
+        }
+    }
+
+    private List<Done> readHistory(Connection connection) throws SQLException {
+        List<Done> done = new ArrayList<>();
+        try (PreparedStatement read =
+                        connection.prepareStatement(storeContext.statements().get("schema/read-history"));
+                ResultSet row = read.executeQuery()) {
+            while (row.next()) {
+                done.add(new Done(row.getString(1), row.getString(2), row.getInt(3), row.getBoolean(4)));
+            }
+        }
+        return done;
+    }
+
+    private void migrate(ServerInfo serverInfo, List<Migration> wanted, boolean fresh) {
+        if (fresh) {
+            applyDirectly(serverInfo, wanted, 1);
+        }
+        if (isBehindPooler() || !migrateWithFlyway()) {
+            applyDirectly(serverInfo, wanted, wanted.size());
+        }
+    }
+
+    /** Flyway sets the role and the search path for the session, which would leave them on a pooler's shared sessions. */
+    private boolean isBehindPooler() {
+        try (Connection connection = new MigrationConnections(storeContext).getConnection()) {
+            return PoolerDetector.isProxied(connection);
+        } catch (SQLException e) {
+            throw SqlFailures.of("migrating schema " + schema(), e);
+        }
+    }
+
+    /** Returns false if Flyway is unusable in this application. */
+    private boolean migrateWithFlyway() {
+        try {
+            if (FlywayMigrator.hasPlugins()) {
+                new FlywayMigrator(storeContext).migrate();
+                return true;
+            }
+            LOG.info("Flyway's PostgreSQL support is not registered; migrating schema {} without Flyway", schema());
+        } catch (LinkageError | ServiceConfigurationError e) {
+            LOG.info("Migrating schema {} without Flyway", schema());
+            LOG.debug("Flyway cannot be loaded: {}", e.toString());
+        }
+        return false;
+    }
+
+    /** Applies those of the first {@code count} migrations that are still missing once the lock is held. */
+    private void applyDirectly(ServerInfo serverInfo, List<Migration> wanted, int count) {
+        DdlScript script = new DdlScript(storeContext.schema());
+        Statements statements = storeContext.statements();
+        storeContext.sessions().shared("migrating schema " + schema(), (connection, limit) -> {
+            limit.lend(MigrationConnections.ANSWER);
+            limit.options().suspend();
+            try (Statement statement = connection.createStatement()) {
+                statement.setEscapeProcessing(false);
+                statement.execute(statements.chain("jdbc/begin-open", "schema/lock-schema"));
+                if (!serverInfo.hasSchema()) {
+                    statement.execute(statements.get("schema/create-schema"));
+                }
+                if (!serverInfo.hasHistory()) {
+                    statement.execute(script.historyTable());
+                }
+                List<Done> done = readHistory(connection);
+                compare(wanted, done);
+                return done.size() < count && statement.execute(script.migrations(done.size(), count));
+            }
+        });
+    }
+
+    private String schema() {
+        return storeContext.schema().value();
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.schema;
+
+import dev.fanout.StartRefusedException;
+import dev.fanout.postgres.internal.jdbc.Privileges;
+import dev.fanout.postgres.internal.jdbc.ServerInfo;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Refuses a schema that would work for a while and then lose or refuse something. */
+final class SchemaChecks {
+
+    private final StoreContext storeContext;
+
+    SchemaChecks(StoreContext storeContext) {
+        this.storeContext = storeContext;
+    }
+
+    void check(ServerInfo serverInfo) {
+        storeContext.sessions().autocommit("checking the schema", connection -> {
+            checkRights(connection, serverInfo);
+            checkSequences(connection);
+            return true;
+        });
+    }
+
+    void checkRunner(ServerInfo serverInfo) {
+        storeContext.sessions().autocommit("checking the rights of a runner", connection -> {
+            refuseIfAny(column(connection, "schema/missing-runner-rights"), serverInfo);
+            return true;
+        });
+    }
+
+    private void checkRights(Connection connection, ServerInfo serverInfo) throws SQLException {
+        refuseIfAny(column(connection, "schema/missing-rights"), serverInfo);
+    }
+
+    private void refuseIfAny(List<String> missing, ServerInfo serverInfo) {
+        if (!missing.isEmpty()) {
+            throw Privileges.refused(
+                    storeContext,
+                    serverInfo.role(),
+                    String.join(", ", missing) + " in schema "
+                            + storeContext.schema().value());
+        }
+    }
+
+    private void checkSequences(Connection connection) throws SQLException {
+        List<String> odd = column(connection, "schema/odd-sequences");
+        if (!odd.isEmpty()) {
+            throw new StartRefusedException("sequences of schema "
+                    + storeContext.schema().value()
+                    + " must have CACHE 1, INCREMENT 1 and NO CYCLE, or the order of ids"
+                    + " would no longer be the order of commits; but: " + String.join(", ", odd)
+                    + ". Use ALTER SEQUENCE .. CACHE 1 INCREMENT 1 NO CYCLE, and open again");
+        }
+    }
+
+    List<String> column(Connection connection, String statement) throws SQLException {
+        List<String> values = new ArrayList<>();
+        try (PreparedStatement ask =
+                        connection.prepareStatement(storeContext.statements().get(statement));
+                ResultSet row = ask.executeQuery()) {
+            while (row.next()) {
+                values.add(row.getString(1));
+            }
+        }
+        return values;
+    }
+}

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.topology;
+
+import dev.fanout.StartRefusedException;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.spi.Declaration;
+import dev.fanout.spi.Limits;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Collection;
+import java.util.OptionalInt;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The statements that attach and detach, within somebody's transaction. Locks are taken in one order by all: stream, attachment,
+ * leases.
+ */
+public final class AttachStatements {
+
+    private final Statements statements;
+
+    public AttachStatements(Statements statements) {
+        this.statements = statements;
+    }
+
+    /** A stream whose row is locked. */
+    record LockedStream(int no, Duration retention) {}
+
+    /**
+     * Attaches a child unless its name is taken, by one that is detached too.
+     *
+     * @return whether it was attached
+     */
+    boolean attach(Connection connection, Declaration.Child child) throws SQLException {
+        return attach(connection, child, 0);
+    }
+
+    private boolean attach(Connection connection, Declaration.Child child, int generation) throws SQLException {
+        LockedStream stream = lock(connection, child.stream());
+        if (stream == null) {
+            throw new StartRefusedException("child '" + child.name() + "' hangs on stream '" + child.stream()
+                    + "', which is not stored; declare the stream");
+        }
+        checkTarget(connection, child);
+        Limits.checkRetention(child.stream(), stream.retention(), child.name(), child.delay());
+        boolean attached = insert(connection, child, generation) > 0;
+        if (attached) {
+            Limits.checkChildren(child.stream(), count(connection, "topology/count-children", stream.no()));
+        }
+        return attached;
+    }
+
+    /** Without this, a child whose stream was deleted would be stored as one that publishes nowhere. */
+    private void checkTarget(Connection connection, Declaration.Child child) throws SQLException {
+        String target = child.target();
+        if (target != null && lock(connection, target) == null) {
+            throw new StartRefusedException("child '" + child.name() + "' publishes to stream '" + target
+                    + "', which is not stored; declare the stream");
+        }
+    }
+
+    /**
+     * Attaches a child that is new or was detached. Which copy of its store serves is the store's, and outlives the attachment:
+     * another would be filled, and readers would go on with this one.
+     *
+     * @return whether it was attached
+     */
+    boolean attachAgain(Connection connection, Declaration.Child child) throws SQLException {
+        OptionalInt before = forget(connection, child.name());
+        boolean attached = attach(connection, child, before.orElse(0));
+        if (attached && before.isPresent()) {
+            update(connection, "topology/raise-tokens", child.name());
+        }
+        return attached;
+    }
+
+    private OptionalInt forget(Connection connection, String child) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/forget-detached"))) {
+            Parameters.of(statement).add(child);
+            try (ResultSet row = statement.executeQuery()) {
+                return row.next() ? OptionalInt.of(row.getInt(1)) : OptionalInt.empty();
+            }
+        }
+    }
+
+    /**
+     * Locks what children to be attached depend on. MUST come before they are compared with what is stored: two that attach
+     * at once would each hold what the other waits for, and neither would see the other. Any link between streams may close a
+     * cycle with any others, so one who adds a link locks all streams.
+     *
+     * @param children those that are to be attached
+     * @param changed further streams that are to be changed
+     */
+    void lock(Connection connection, Collection<Declaration.Child> children, Collection<String> changed)
+            throws SQLException {
+        if (children.stream().anyMatch(child -> child.target() != null)) {
+            lockAllStreams(connection);
+            return;
+        }
+        TreeSet<String> byName = new TreeSet<>(changed);
+        children.forEach(child -> byName.add(child.stream()));
+        for (String stream : byName) {
+            lock(connection, stream);
+        }
+    }
+
+    void lockAllStreams(Connection connection) throws SQLException {
+        try (PreparedStatement all = connection.prepareStatement(statements.get("topology/lock-all-streams"))) {
+            all.execute();
+        }
+    }
+
+    /** Returns null where there is no such stream. */
+    @Nullable
+    LockedStream lock(Connection connection, String stream) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/lock-stream"))) {
+            Parameters.of(statement).add(stream);
+            try (ResultSet row = statement.executeQuery()) {
+                return row.next()
+                        ? new LockedStream(row.getInt(1), Duration.of(row.getLong(2), ChronoUnit.MICROS))
+                        : null;
+            }
+        }
+    }
+
+    /** Returns how many cursors were made. */
+    private int insert(Connection connection, Declaration.Child child, int generation) throws SQLException {
+        try (PreparedStatement attach = connection.prepareStatement(statements.get("topology/attach-child"))) {
+            Parameters.of(attach)
+                    .add(child.name())
+                    .add(child.stream())
+                    .add(child.target())
+                    .add(child.epoch())
+                    .add(child.kind())
+                    .add(EventRowMapper.micros(child.delay()))
+                    .add(child.fromBeginning())
+                    .add(child.filter())
+                    .add(generation)
+                    .add(child.fromBeginning());
+            return attach.executeUpdate();
+        }
+    }
+
+    /** Detaches a child; returns whether it was attached. */
+    boolean detach(Connection connection, String child) throws SQLException {
+        boolean detached = any(connection, "topology/detach-child", child);
+        if (detached) {
+            callOff(connection, child);
+            update(connection, "topology/raise-tokens", child);
+        }
+        return detached;
+    }
+
+    /** Calls the rebuild of a child off, whose stream is locked; returns whether one was under way. */
+    public boolean callOff(Connection connection, String child) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/cancel-rebuild"))) {
+            Parameters.of(statement).add(child);
+            try (ResultSet row = statement.executeQuery()) {
+                if (!row.next()) {
+                    return false;
+                }
+                String copy = row.getString(1);
+                if (copy != null) {
+                    update(connection, "topology/raise-tokens", copy);
+                    update(connection, "topology/remove-copy", copy);
+                }
+                return true;
+            }
+        }
+    }
+
+    /** Changes the delay of an attached child; returns whether it had another. */
+    boolean delay(Connection connection, String child, Duration delay) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/set-delay"))) {
+            long micros = EventRowMapper.micros(delay);
+            Parameters.of(statement).add(child).add(micros).add(child).add(micros);
+            try (ResultSet row = statement.executeQuery()) {
+                if (!row.next()) {
+                    return false;
+                }
+                Duration retention = Duration.of(row.getLong(2), ChronoUnit.MICROS);
+                Limits.checkRetention(row.getString(1), retention, child, delay);
+            }
+        }
+        update(connection, "topology/raise-tokens", child);
+        return true;
+    }
+
+    /** Refuses one child too many on the stream of a child. */
+    public void checkRoom(Connection connection, String child) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/count-siblings"))) {
+            Parameters.of(statement).add(child);
+            try (ResultSet row = statement.executeQuery()) {
+                row.next();
+                Limits.checkChildren(row.getString(1), row.getLong(2));
+            }
+        }
+    }
+
+    private boolean any(Connection connection, String name, String child) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
+            Parameters.of(statement).add(child);
+            return MultiResults.of(statement).any();
+        }
+    }
+
+    private int update(Connection connection, String name, String child) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
+            Parameters.of(statement).add(child);
+            return statement.executeUpdate();
+        }
+    }
+
+    long count(Connection connection, String name, int stream) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
+            Parameters.of(statement).add(stream);
+            return MultiResults.of(statement).number();
+        }
+    }
+}

@@ -1,0 +1,321 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.topology;
+
+import dev.fanout.EntityRef;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.topology.AttachStatements.LockedStream;
+import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Declaration;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Upstream;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Children that come and go.
+ *
+ * <p>A child has one row at a time. It is <i>attached</i>, <i>paused</i>, or <i>detached</i>; to attach it again removes the detached
+ * row and makes another, with a number that was never used: so a cursor, a gate or a parked event of before belongs to a number that
+ * nobody reads any more, and what still acts under it finds its token raised and its epoch over.
+ */
+public final class PostgresAttachments implements Attachments {
+
+    private static final List<String> SWEEPS = List.of(
+            "topology/sweep-cursors",
+            "topology/sweep-gates",
+            "topology/sweep-parked-events",
+            "topology/sweep-parked-entities",
+            "topology/sweep-behind");
+
+    /** What goes with a stream, in the order in which it refers to each other. */
+    private static final List<String> REMOVALS = List.of(
+            "topology/remove-stream-records",
+            "topology/remove-tenant-log",
+            "topology/remove-stream-held",
+            "topology/remove-stream-items",
+            "topology/remove-stream-delivered",
+            "topology/remove-stream-instances");
+
+    private final StoreContext storeContext;
+    private final Sessions sessions;
+    private final Statements statements;
+    private final LayoutRegistry layoutRegistry;
+    private final AttachStatements attachStatements;
+    private final SequenceRepair sequenceRepair;
+
+    /**
+     * Makes the attachments.
+     *
+     * @param storeContext the shared parts of the store
+     */
+    public PostgresAttachments(StoreContext storeContext) {
+        this.storeContext = storeContext;
+        this.sessions = storeContext.sessions();
+        this.statements = storeContext.statements();
+        this.layoutRegistry = new LayoutRegistry(statements);
+        this.attachStatements = new AttachStatements(statements);
+        this.sequenceRepair = new SequenceRepair(storeContext);
+    }
+
+    @Override
+    public List<Stored> all() {
+        return sessions.autocommit("reading children", layoutRegistry::children);
+    }
+
+    @Override
+    public boolean attach(Declaration.Child child) {
+        return changing("attaching " + child.name(), connection -> {
+            attachStatements.lock(connection, List.of(child), List.of());
+            layoutRegistry.check(connection, child);
+            return attachStatements.attachAgain(connection, child);
+        });
+    }
+
+    @Override
+    public List<Holding> holdings(Attachment attachment, long after, int limit) {
+        return sessions.autocommit("listing what a child has applied", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "topology/list-holdings");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(attachment.no()).add(after).add(limit);
+                try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
+                    List<Holding> holdings = new ArrayList<>();
+                    while (rows.next()) {
+                        EntityRef entity = new EntityRef(rows.getString(2), rows.getString(3), rows.getString(4));
+                        holdings.add(new Holding(rows.getLong(1), entity, rows.getLong(5), rows.getBoolean(6)));
+                    }
+                    return holdings;
+                }
+            }
+        });
+    }
+
+    @Override
+    public boolean detach(String child) {
+        return changing("detaching " + child, connection -> {
+            // MUST come first: a rebuild that begins meanwhile, and holds one of them, would not be seen below
+            attachStatements.lockAllStreams(connection);
+            boolean detached = attachStatements.detach(connection, child);
+            for (String below : Upstream.below(child, layoutRegistry.children(connection))) {
+                attachStatements.callOff(connection, below);
+            }
+            return detached;
+        });
+    }
+
+    @Override
+    public boolean pause(String child, boolean paused) {
+        return changing((paused ? "pausing " : "resuming ") + child, connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/pause-child"))) {
+                Parameters.of(statement).add(paused).add(child).add(paused);
+                return MultiResults.of(statement).any();
+            }
+        });
+    }
+
+    @Override
+    public boolean delay(String child, Duration delay) {
+        return changing("delaying " + child, connection -> attachStatements.delay(connection, child, delay));
+    }
+
+    @Override
+    public boolean restored(String cause, boolean certain) {
+        return changing("beginning another incarnation", connection -> {
+            // Before any row lock: a repair waits for the writers, and a writer may be waiting for such a row.
+            sequenceRepair.checkSequences(connection);
+            boolean begun = begun(connection, cause, certain);
+            if (begun) {
+                sequenceRepair.checkAllSequences(connection);
+                update(connection, "topology/doubt-children");
+                update(connection, "topology/raise-all-tokens");
+                update(connection, "topology/pull-cursors-back");
+            }
+            return begun;
+        });
+    }
+
+    private boolean begun(Connection connection, String cause, boolean certain) throws SQLException {
+        String sql = statements.chain("jdbc/plan-by-index", "topology/lock-incarnations", "topology/begin-incarnation");
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            Parameters.of(statement)
+                    .add(cause)
+                    .add(certain)
+                    .add(storeContext.highestIncarnation().get());
+            return MultiResults.of(statement).skip(2).any();
+        }
+    }
+
+    private void update(Connection connection, String name) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
+            statement.executeUpdate();
+        }
+    }
+
+    /** In a transaction that waits for the disk: what was attached or detached stays so. Tells the nodes if anything changed. */
+    private boolean changing(String what, Sessions.Step<Boolean, RuntimeException> change) {
+        String channel = storeContext.channelNames().released();
+        return sessions.<Boolean, RuntimeException>transaction(what, connection -> {
+            begin(connection);
+            boolean changed = change.on(connection);
+            if (changed) {
+                tell(connection, channel);
+            }
+            return changed;
+        });
+    }
+
+    private void begin(Connection connection) throws SQLException {
+        try (PreparedStatement begin = connection.prepareStatement(statements.get("jdbc/begin-open"))) {
+            begin.execute();
+        }
+    }
+
+    private void tell(Connection connection, String channel) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/notify-released"))) {
+            Parameters.of(statement).add(channel);
+            statement.execute();
+        }
+    }
+
+    @Override
+    public Deletion delete(String stream, int limit) {
+        String channel = storeContext.channelNames().released();
+        return sessions.<Deletion, RuntimeException>transaction("deleting stream " + stream, connection -> {
+            begin(connection);
+            LockedStream locked = attachStatements.lock(connection, stream);
+            return locked == null ? new Deletion.Unknown() : delete(connection, locked.no(), limit, channel);
+        });
+    }
+
+    private record Dependents(List<String> children, List<String> streams) {}
+
+    private Deletion delete(Connection connection, int stream, int limit, String channel) throws SQLException {
+        Dependents dependents = dependents(connection, stream);
+        if (!dependents.streams().isEmpty()) {
+            return new Deletion.HasStreams(dependents.streams());
+        }
+        long awaited = attachStatements.count(connection, "topology/count-awaited", stream);
+        if (awaited > 0) {
+            return new Deletion.Awaited(awaited);
+        }
+        for (String child : dependents.children()) {
+            attachStatements.detach(connection, child);
+        }
+        if (!dependents.children().isEmpty()) {
+            tell(connection, channel);
+            return new Deletion.Going(0);
+        }
+        for (String removal : REMOVALS) {
+            long removed = remove(connection, removal, stream, limit);
+            if (removed > 0) {
+                return new Deletion.Going(removed);
+            }
+        }
+        forget(connection, stream);
+        tell(connection, channel);
+        return new Deletion.Gone();
+    }
+
+    private Dependents dependents(Connection connection, int stream) throws SQLException {
+        Dependents found = new Dependents(new ArrayList<>(), new ArrayList<>());
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/list-dependents"))) {
+            Parameters.of(statement).add(stream).add(stream);
+            try (ResultSet rows = statement.executeQuery()) {
+                while (rows.next()) {
+                    (rows.getBoolean(2) ? found.streams() : found.children()).add(rows.getString(1));
+                }
+            }
+        }
+        return found;
+    }
+
+    private long remove(Connection connection, String name, int stream, int limit) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
+            Parameters.of(statement).add(stream).add(limit);
+            return statement.executeUpdate();
+        }
+    }
+
+    private void forget(Connection connection, int stream) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/forget-stream"))) {
+            Parameters.of(statement).add(stream).add(stream).add(stream);
+            statement.executeUpdate();
+        }
+    }
+
+    @Override
+    public Swept sweep(int limit) {
+        long rows = remove("sweeping attachments of before", "topology/sweep-predecessors", limit);
+        for (int orphan : orphans()) {
+            rows += sessions.<Long, RuntimeException>transaction(
+                    "sweeping attachment " + orphan, connection -> sweep(connection, orphan, limit));
+        }
+        rows += remove("sweeping leases", "topology/sweep-leases", limit);
+        rows += remove("sweeping tenants", "topology/sweep-tenant-log", limit);
+        rows += remove("sweeping what waits for removed instances", "topology/sweep-items", limit);
+        rows += remove("sweeping what is held of removed instances", "topology/sweep-held", limit);
+        rows += remove("sweeping what removed instances got", "topology/sweep-delivered", limit);
+        rows += remove("sweeping removed instances", "topology/sweep-instances", limit);
+        return new Swept(rows, remove("sweeping records", "topology/sweep-log", limit));
+    }
+
+    private List<Integer> orphans() {
+        return sessions.autocommit("looking for orphans", connection -> {
+            List<Integer> found = new ArrayList<>();
+            String sql = statements.chain("jdbc/plan-by-index", "topology/find-orphans");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
+                    while (rows.next()) {
+                        found.add(rows.getInt(1));
+                    }
+                }
+            }
+            return found;
+        });
+    }
+
+    private long sweep(Connection connection, int attachment, int limit) throws SQLException {
+        if (!confirmed(connection, attachment)) {
+            return 0;
+        }
+        long removed = 0;
+        for (String sweep : SWEEPS) {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get(sweep))) {
+                Parameters.of(statement).add(attachment).add(limit);
+                removed += statement.executeUpdate();
+            }
+        }
+        return removed;
+    }
+
+    private boolean confirmed(Connection connection, int attachment) throws SQLException {
+        String sql = statements.chain("jdbc/begin-engine", "topology/confirm-orphan");
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            Parameters.of(statement)
+                    .add(storeContext.idleTimeout())
+                    .add(attachment)
+                    .add(attachment);
+            try (ResultSet row = MultiResults.of(statement).skip(2).rows()) {
+                return row.next() && row.getBoolean(1);
+            }
+        }
+    }
+
+    private long remove(String what, String name, int limit) {
+        return sessions.<Long, RuntimeException>transaction(what, connection -> {
+            String sql = statements.chain("jdbc/begin-engine", name);
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(storeContext.idleTimeout()).add(limit);
+                return MultiResults.of(statement).skip(2).count();
+            }
+        });
+    }
+}
