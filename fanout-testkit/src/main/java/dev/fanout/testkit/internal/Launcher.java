@@ -48,7 +48,11 @@ public record Launcher(List<String> prefix, boolean asNobody) {
             return PLAIN;
         }
         List<Launcher> candidates = isRoot() ? List.of(UNSHARED_TIED, UNSHARED, NOBODY_TIED) : List.of(TIED, PLAIN);
-        return candidates.stream().filter(Launcher::works).findFirst().orElseThrow(Launcher::rootIsStuck);
+        return candidates.stream()
+                .filter(Launcher::works)
+                .findFirst()
+                .orElseThrow(Launcher::rootIsStuck)
+                .inOwnSession();
     }
 
     /** The words that make a child JVM end when its parent does, however that ends; none where that can't be had. */
@@ -87,6 +91,15 @@ public record Launcher(List<String> prefix, boolean asNobody) {
         } catch (IOException | UnsupportedOperationException e) {
             return false;
         }
+    }
+
+    /**
+     * Keeps a terminal's Ctrl-C from stopping PostgreSQL while the JVM's shutdown hooks still use it. Applies only with a parent
+     * death signal, so that killing the JVM's process group still ends the server.
+     */
+    private Launcher inOwnSession() {
+        Launcher detached = new Launcher(join(List.of("setsid"), prefix), asNobody);
+        return prefix.contains("--pdeathsig") && detached.works() ? detached : this;
     }
 
     private boolean works() {
