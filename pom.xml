@@ -31,6 +31,7 @@
     <module>fanout-testkit/spring-boot</module>
     <module>fanout-testkit/benchmarks</module>
     <module>docs/examples/jdk-catalog</module>
+    <module>docs/examples/spring-shop</module>
     <module>docs/snippets</module>
     <!-- last: its simulations keep every processor busy that the others leave -->
     <module>fanout-testkit/tests</module>

@@ -1,0 +1,112 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>dev.fanout</groupId>
+    <artifactId>fanout-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../../pom.xml</relativePath>
+  </parent>
+
+  <artifactId>fanout-example-spring-shop</artifactId>
+  <name>fanout-example-spring-shop</name>
+  <description>Not published: a Spring Boot service with three projections.</description>
+
+  <properties>
+    <!-- Boot 3.5's versions replace the parent's. Boot's own dependencies do not converge. -->
+    <hibernate.version>6.6.33.Final</hibernate.version>
+    <jpa.version>3.1.0</jpa.version>
+    <jackson2.version>2.19.2</jackson2.version>
+    <flyway.version>11.7.2</flyway.version>
+    <hikaricp.version>6.3.3</hikaricp.version>
+    <enforcer.skip>true</enforcer.skip>
+  </properties>
+
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-dependencies</artifactId>
+        <version>${spring-boot.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
+  <dependencies>
+    <dependency>
+      <groupId>dev.fanout</groupId>
+      <artifactId>fanout-spring-boot-starter</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-web</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-data-jpa</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-actuator</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.lucene</groupId>
+      <artifactId>lucene-core</artifactId>
+    </dependency>
+
+    <!-- The embedded PostgreSQL of the demo package. A real application does not need it. -->
+    <dependency>
+      <groupId>dev.fanout</groupId>
+      <artifactId>fanout-testkit</artifactId>
+    </dependency>
+
+    <dependency>
+      <groupId>dev.fanout</groupId>
+      <artifactId>fanout-spring-boot-starter-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <profiles>
+    <profile>
+      <id>run</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>run</id>
+                <phase>process-classes</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+              </execution>
+            </executions>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <inheritIo>true</inheritIo>
+              <!-- 130 is the JVM's exit code after Ctrl-C. -->
+              <successCodes>
+                <successCode>0</successCode>
+                <successCode>130</successCode>
+              </successCodes>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>-classpath</argument>
+                <classpath/>
+                <argument>dev.fanout.examples.springshop.demo.DemoLauncher</argument>
+              </arguments>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
+</project>

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.examples.springshop;
+
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+
+/** The shop. Its only fanout configuration is the stream in {@code application.yaml}. */
+@SpringBootApplication
+public class ShopApplication {
+
+    /**
+     * Runs the shop on the database that {@code spring.datasource.url} names.
+     *
+     * @param args Spring Boot's command-line arguments
+     */
+    public static void main(String[] args) {
+        SpringApplication.run(ShopApplication.class, args);
+    }
+}

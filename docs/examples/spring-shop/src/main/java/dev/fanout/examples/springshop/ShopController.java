@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.examples.springshop;
+
+import jakarta.persistence.EntityNotFoundException;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Map;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ProblemDetail;
+import org.springframework.http.ResponseEntity;
+import org.springframework.util.Assert;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Writes go to the orders. Reads come from the projections, which follow shortly after the commit. */
+@RestController
+class ShopController {
+
+    record NewOrder(String customer, String product, BigDecimal total) {
+        NewOrder {
+            Assert.hasText(customer, "customer is required");
+            Assert.hasText(product, "product is required");
+            Assert.isTrue(total != null && total.signum() > 0, "total must be positive");
+        }
+    }
+
+    private final OrderService orders;
+    private final CustomerSummaries summaries;
+    private final OrderSearch search;
+    private final PaymentReminders reminders;
+
+    ShopController(OrderService orders, CustomerSummaries summaries, OrderSearch search, PaymentReminders reminders) {
+        this.orders = orders;
+        this.summaries = summaries;
+        this.search = search;
+        this.reminders = reminders;
+    }
+
+    @PostMapping("/orders")
+    @ResponseStatus(HttpStatus.CREATED)
+    Map<String, Long> place(@RequestBody NewOrder order) {
+        return Map.of("orderId", orders.place(order.customer(), order.product(), order.total()));
+    }
+
+    @PostMapping("/orders/{id}/payment")
+    @ResponseStatus(HttpStatus.NO_CONTENT)
+    void pay(@PathVariable long id) {
+        orders.pay(id);
+    }
+
+    @GetMapping("/customers/{customer}")
+    ResponseEntity<CustomerSummaries.Summary> summary(@PathVariable String customer) {
+        return ResponseEntity.of(summaries.find(customer));
+    }
+
+    @GetMapping("/search")
+    List<OrderSearch.Hit> search(@RequestParam String q) throws IOException {
+        return search.find(q);
+    }
+
+    @GetMapping("/reminders")
+    List<PaymentReminders.Reminder> reminders() {
+        return reminders.findAll();
+    }
+
+    @ExceptionHandler
+    ProblemDetail notFound(EntityNotFoundException e) {
+        return ProblemDetail.forStatusAndDetail(HttpStatus.NOT_FOUND, e.getMessage());
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.examples.springshop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.fanout.examples.springshop.CustomerSummaries.Summary;
+import dev.fanout.examples.springshop.OrderSearch.Hit;
+import dev.fanout.examples.springshop.PaymentReminders.Reminder;
+import dev.fanout.examples.springshop.ShopController.NewOrder;
+import dev.fanout.testkit.spring.AutoConfigureFanout;
+import dev.fanout.testkit.spring.FanoutTester;
+import java.math.BigDecimal;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
+import org.springframework.boot.test.web.client.TestRestTemplate;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.HttpStatusCode;
+import org.springframework.transaction.support.TransactionTemplate;
+
+@Tag("long")
+@AutoConfigureFanout
+@SpringBootTest(
+        webEnvironment = WebEnvironment.RANDOM_PORT,
+        properties = {
+            "server.address=127.0.0.1",
+            "management.endpoint.health.show-details=always",
+            "shop.index-directory=target/order-index-${random.uuid}",
+            "shop.reminder-delay=1s"
+        })
+class ShopTest {
+
+    @Autowired
+    TestRestTemplate http;
+
+    @Autowired
+    FanoutTester fanout;
+
+    @Test
+    void the_read_model_counts_each_order_and_payment_once() {
+        long teapot = place("ada", "Blue teapot", "24.50");
+        place("ada", "Green tea", "8.25");
+        assertThat(pay(teapot)).isEqualTo(HttpStatus.NO_CONTENT);
+        assertThat(pay(teapot)).isEqualTo(HttpStatus.NO_CONTENT);
+
+        fanout.awaitCaughtUp();
+
+        assertThat(http.getForObject("/customers/ada", Summary.class))
+                .isEqualTo(new Summary("ada", 2, new BigDecimal("8.25")));
+    }
+
+    @Test
+    void search_finds_the_orders_that_contain_every_word() {
+        long kettle = place("grace", "Large copper kettle", "60.00");
+        place("grace", "Copper pan", "45.00");
+
+        fanout.awaitCaughtUp();
+
+        assertThat(http.getForObject("/search?q=KETTLE copper", Hit[].class))
+                .containsExactly(new Hit(kettle, "Large copper kettle"));
+        assertThat(http.getForObject("/search?q=", Hit[].class)).isEmpty();
+    }
+
+    @Test
+    void only_an_unpaid_order_gets_a_reminder(@Autowired OrderService orders, @Autowired TransactionTemplate tx) {
+        // One transaction, so that the payment cannot lose a race with the delay.
+        tx.executeWithoutResult(status -> orders.pay(orders.place("alan", "Mug", BigDecimal.TEN)));
+        long unpaid = place("alan", "Saucer", "4.00");
+
+        // awaitCaughtUp does not wait for a delay to pass.
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(http.getForObject("/reminders", Reminder[].class))
+                        .filteredOn(reminder -> reminder.customer().equals("alan"))
+                        .containsExactly(new Reminder(unpaid, "alan")));
+    }
+
+    @Test
+    void paying_an_unknown_order_is_refused() {
+        assertThat(pay(0)).isEqualTo(HttpStatus.NOT_FOUND);
+    }
+
+    @Test
+    void actuator_reports_fanout() {
+        fanout.awaitCaughtUp();
+
+        JsonNode health = http.getForObject("/actuator/health", JsonNode.class);
+        assertThat(health.at("/components/fanout/status").asText()).isEqualTo("UP");
+        assertThat(http.getForObject("/actuator/fanout", String.class))
+                .contains("customer-summaries", "order-search", "payment-reminders");
+    }
+
+    private long place(String customer, String product, String total) {
+        return http.postForObject("/orders", new NewOrder(customer, product, new BigDecimal(total)), JsonNode.class)
+                .required("orderId")
+                .asLong();
+    }
+
+    private HttpStatusCode pay(long orderId) {
+        return http.postForEntity("/orders/{id}/payment", null, Void.class, orderId)
+                .getStatusCode();
+    }
+}
