@@ -20,10 +20,8 @@
   </licenses>
 
   <modules>
-    <module>.format.xml</module>
     <module>fanout-core</module>
     <module>fanout-postgres</module>
-    <module>fanout-core/tests</module>
     <module>fanout-testkit</module>
     <module>fanout-postgres/tests</module>
     <module>fanout-core/micrometer</module>
@@ -324,6 +322,10 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
       </plugin>
+      <plugin>
+        <groupId>com.diffplug.spotless</groupId>
+        <artifactId>spotless-maven-plugin</artifactId>
+      </plugin>
     </plugins>
 
     <pluginManagement>
@@ -413,11 +415,33 @@
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
-        <!-- .format.xml runs it -->
+        <!-- To fix a format violation, run mvn spotless:apply. -->
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
           <version>${plugin.spotless.version}</version>
+          <configuration>
+            <java>
+              <includes>
+                <include>src/**/java/**/*.java</include>
+              </includes>
+              <palantirJavaFormat>
+                <version>${palantir-java-format.version}</version>
+              </palantirJavaFormat>
+              <licenseHeader>
+                <content>// SPDX-License-Identifier: Apache-2.0</content>
+              </licenseHeader>
+            </java>
+          </configuration>
+          <executions>
+            <execution>
+              <id>format</id>
+              <phase>verify</phase>
+              <goals>
+                <goal>check</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>

@@ -165,17 +165,21 @@
         </plugins>
       </build>
     </profile>
-    <!-- ten minutes of real faults, or as long as -Dfanout.torture says, where the default run has two -->
+    <!-- ten minutes of real faults, or as long as -Dfanout.torture says, where the long profile has two -->
     <profile>
       <id>torture</id>
       <properties>
         <fanout.torture>PT10M</fanout.torture>
+        <excludedGroups/>
       </properties>
       <build>
         <plugins>
           <plugin>
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
+              <includes>
+                <include>**/TortureTest.java</include>
+              </includes>
               <systemPropertyVariables>
                 <fanout.torture>${fanout.torture}</fanout.torture>
               </systemPropertyVariables>

@@ -69,7 +69,7 @@ abstract class HistoryContract<T> extends AttachedScene<T> {
         assertThat(read(5, 10, 1_000)).isEqualTo(new Page(List.of(), 0, 0, 0, false));
     }
 
-    /** Scar 59: paged by sequence, v1 was still open when its page passed, and v2 came on the next. */
+    /** Guards against this failure: paged by sequence, v1 was still open when its page passed, and v2 came on the next. */
     @Test
     void a_page_never_shows_a_version_without_those_before_it() throws Exception {
         T early = harness.begin();

@@ -240,7 +240,7 @@ abstract class ParkedContract<T> extends Scene<T> {
         other.wakes().stop();
     }
 
-    /** Scar 43: a NUL in an exception's text, which the library itself stores, was refused by the database. */
+    /** Guards against this failure: a NUL in an exception's text, which the library itself stores, was refused by the database. */
     @Test
     void any_text_is_a_cause() {
         String text = "a\0b\ud800c\udc00\ud83d\ude42" + "x".repeat(1_000_000);

@@ -77,7 +77,6 @@ class LagTest {
         assertThat(fanout.status().isHealthy()).isTrue();
     }
 
-    /** Scar 12. */
     @Test
     void a_relay_that_no_longer_looks_is_told_though_nothing_waits() {
         relayBroken = true;
@@ -91,7 +90,7 @@ class LagTest {
         assertThat(told).containsExactly("lane/0 STUCK", "lane/0 OK");
     }
 
-    /** Scar 37: a partition with a long log beside one with a short one. */
+    /** A partition with a long log beside one with a short one. */
     @Test
     void a_lag_is_measured_against_the_head_of_its_own_partition() throws Exception {
         for (int i = 0; i < 50; i++) {

@@ -130,7 +130,7 @@ class OwnershipTest {
         }
     }
 
-    /** Scar 19: a regained lease resumed at the node's own old position, and moved the cursor back. */
+    /** Guards against this failure: a regained lease resumed at the node's own old position, and moved the cursor back. */
     @Test
     void an_owner_that_gets_its_lease_back_goes_on_where_the_other_stopped() {
         Node a = new Node(time, "search").started();
@@ -157,7 +157,7 @@ class OwnershipTest {
                 .allMatch(child -> child.gated() == 0 && child.applied() == child.head());
     }
 
-    /** Scars 26 and 27: work was given to a node that did not know it, or to nobody, for days. */
+    /** Guards against this failure: work was given to a node that did not know it, or to nobody, for days. */
     @Test
     void a_node_that_lacks_a_childs_name_never_gets_it_and_nobody_having_it_is_told_once_by_each() {
         Node old = new Node(time, "search").started();
@@ -216,7 +216,7 @@ class OwnershipTest {
                 .anyMatch(one -> one.startsWith("taken"));
     }
 
-    /** Scar 58: the clock was set back, and dead nodes looked alive. */
+    /** Guards against this failure: the clock was set back, and dead nodes looked alive. */
     @Test
     void wall_clocks_that_are_wrong_by_an_hour_kill_nobody_and_revive_nobody() {
         Node a = new Node(time, "search").started();

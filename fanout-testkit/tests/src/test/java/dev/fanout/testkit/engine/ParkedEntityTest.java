@@ -151,7 +151,7 @@ class ParkedEntityTest extends FailingScene {
         assertDrained();
     }
 
-    /** Scar 31: others do not wait for the verdict either, however much of the log is the failing entity's. */
+    /** Others do not wait for the verdict either, however much of the log is the failing entity's. */
     @Test
     void an_entity_that_keeps_failing_and_has_more_events_than_a_slab_holds_up_no_other() {
         start(this::plain);

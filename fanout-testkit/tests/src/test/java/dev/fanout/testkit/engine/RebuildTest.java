@@ -137,7 +137,7 @@ class RebuildTest extends ShelfScene {
         assertThat(shelf.contents()).isEqualTo(live);
     }
 
-    /** Scar 35: a rebuild swallowed the exception and froze at a batch boundary. */
+    /** Guards against this failure: a rebuild swallowed the exception and froze at a batch boundary. */
     @Test
     void an_event_that_fails_is_set_aside_with_its_cause_and_the_rebuild_ends_with_a_report() throws Exception {
         List<Rebuild> heard = new CopyOnWriteArrayList<>();
@@ -196,7 +196,7 @@ class RebuildTest extends ShelfScene {
                 .allMatch(Event::replayed);
     }
 
-    /** Scar 35: a rebuild fired side effects again. */
+    /** Guards against this failure: a rebuild fired side effects again. */
     @Test
     void what_cant_be_taken_back_is_not_done_again_unless_asked() throws Exception {
         List<Event> mails = new CopyOnWriteArrayList<>();
@@ -250,7 +250,7 @@ class RebuildTest extends ShelfScene {
                 .allMatch(Event::replayed);
     }
 
-    /** Scar 35: it came from the log once more, as if it were new. */
+    /** Guards against this failure: it came from the log once more, as if it were new. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void what_had_passed_a_held_entity_is_a_replay_when_it_comes_again(boolean beside) throws Exception {
@@ -337,7 +337,7 @@ class RebuildTest extends ShelfScene {
         return found;
     }
 
-    /** Scar 36, too: who waited for a child that was being rebuilt timed out for ever. */
+    /** Guards against this failure: who waited for a child that was being rebuilt timed out for ever. */
     @Test
     void a_rebuild_that_is_called_off_leaves_the_child_going_and_marked() throws Exception {
         Fanout<MemoryTransaction> fanout = withShelf();

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Scar 27 for events: a release met what a newer one appends, and failed it, deleted it, or picked it up for ever. */
+/** Guards against this failure: a release met what a newer one appends, and failed it, deleted it, or picked it up for ever. */
 class UnknownEventsTest {
 
     private static final Duration LEASE = Settings.defaults().leaseLength();

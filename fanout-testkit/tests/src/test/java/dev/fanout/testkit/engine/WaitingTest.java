@@ -93,7 +93,7 @@ class WaitingTest {
         assertThat(api.awaitApplied("late", made, LONG)).isEqualTo(Applied.APPLIED);
     }
 
-    /** Scar 36: who waited for a position was told "applied" before the event had arrived. */
+    /** Guards against this failure: who waited for a position was told "applied" before the event had arrived. */
     @Test
     void what_has_not_arrived_is_never_said_to_be_applied() {
         Appended first = append("1");

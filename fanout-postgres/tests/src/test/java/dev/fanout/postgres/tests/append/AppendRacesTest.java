@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Scars 38 and 49: races and refusals of ours never break the application's transaction. */
+/** Races and refusals of ours never break the application's transaction. */
 @FanoutTest
 class AppendRacesTest {
 
@@ -301,7 +301,7 @@ class AppendRacesTest {
         }
     }
 
-    /** Scar 16: a payload of more than 8,000 bytes in a notification aborted the insert. */
+    /** Guards against this failure: a payload of more than 8,000 bytes in a notification aborted the insert. */
     @Test
     void a_wake_carries_nothing_of_the_user_so_that_no_payload_is_too_large_for_it() throws Exception {
         String large = "{\"text\": \"" + "x".repeat(100_000) + "\"}";

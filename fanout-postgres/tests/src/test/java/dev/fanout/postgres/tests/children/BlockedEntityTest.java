@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Scar 31: one saturated key starved all others, and the fix was quadratic. 20,000 events wait behind the blocked one by default;
+ * Guards against this failure: one saturated key starved all others, and the fix was quadratic. 20,000 events wait behind the blocked one by default;
  * the profile {@code volume} says 100,000.
  *
  * <p>Cost is what PostgreSQL counts, not time: the looks at pages and rows of what is parked. Where each event costs more the more

@@ -24,7 +24,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Scars 20, 37, 53: what an attachment wrote is never mistaken for another's, nor one partition for another. */
+/** What an attachment wrote is never mistaken for another's, nor one partition for another. */
 @FanoutTest
 class EpochsTest {
 
@@ -40,7 +40,7 @@ class EpochsTest {
         database.reset();
     }
 
-    /** Scar 20: a late save overwrote a reset of the cursor. */
+    /** Guards against this failure: a late save overwrote a reset of the cursor. */
     @Test
     void a_step_that_comes_late_does_not_move_the_cursor_of_a_newer_attachment() throws Exception {
         CountDownLatch reached = new CountDownLatch(1);
@@ -72,7 +72,7 @@ class EpochsTest {
         }
     }
 
-    /** Scar 53: the old owner's token was still good. It holds its transaction open here while its child is attached again. */
+    /** Guards against this failure: the old owner's token was still good. It holds its transaction open here while its child is attached again. */
     @Test
     void an_owner_of_before_leaves_no_effect_in_its_own_transaction_and_the_new_attachment_gets_everything()
             throws Exception {
@@ -155,7 +155,7 @@ class EpochsTest {
                 .isZero();
     }
 
-    /** Scar 53: re-attached from the beginning after its store was emptied, it got nothing: the old gates dropped it all. */
+    /** Guards against this failure: re-attached from the beginning after its store was emptied, it got nothing: the old gates dropped it all. */
     @Test
     void a_child_that_is_attached_again_from_the_beginning_gets_everything_again_also_what_was_parked() {
         try (Yard yard = Yard.with(database, child -> child.projection(table))) {
@@ -210,7 +210,7 @@ class EpochsTest {
                 + ") + (select count(*) from fanout.gate where attachment = " + attachment + ")");
     }
 
-    /** Scar 37: lag compared one partition's cursor with another's head. */
+    /** Guards against this failure: lag compared one partition's cursor with another's head. */
     @Test
     void the_lag_of_a_partition_is_its_own_head_less_its_own_cursor() {
         try (Yard yard = Yard.with(database, 2, Yard.HASTY, child -> child.projection(table))) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Scars 28, 29, 32, 54, 55: events that can't be applied, and what becomes of everything else. */
+/** Events that can't be applied, and what becomes of everything else. */
 @FanoutTest
 class FailingEventsTest {
 
@@ -107,7 +107,7 @@ class FailingEventsTest {
         }
     }
 
-    /** Scar 28: one undecodable row stopped everything. */
+    /** Guards against this failure: one undecodable row stopped everything. */
     @Test
     void a_payload_that_cannot_be_read_is_parked_at_once_with_its_event_and_the_rest_proceeds() {
         table.behaves(event -> {
@@ -128,7 +128,7 @@ class FailingEventsTest {
         }
     }
 
-    /** Scar 29: rows that were given up sat at the head of the batch and starved the good ones. */
+    /** Guards against this failure: rows that were given up sat at the head of the batch and starved the good ones. */
     @Test
     @Tag("long")
     void a_thousand_parked_entities_do_not_hold_up_one_good_event() {
@@ -148,7 +148,7 @@ class FailingEventsTest {
         }
     }
 
-    /** Scar 32: the write of the dead letter itself threw, and the partition was wedged but not marked. */
+    /** Guards against this failure: the write of the dead letter itself threw, and the partition was wedged but not marked. */
     @Test
     void an_event_that_cannot_even_be_set_aside_marks_its_partition_and_is_tried_until_it_can() {
         table.behaves(event -> event.entity().id().equals("bad") ? Outcome.park("never") : Outcome.applied());
@@ -177,7 +177,7 @@ class FailingEventsTest {
         }
     }
 
-    /** Scar 54: one poison event rolled a transactional slab back for ever, and looked like an outage. */
+    /** Guards against this failure: one poison event rolled a transactional slab back for ever, and looked like an outage. */
     @Test
     void a_transactional_slab_with_one_poison_event_delivers_all_others_once() {
         database.execute(
@@ -210,7 +210,7 @@ class FailingEventsTest {
         }
     }
 
-    /** Scar 55: requeue emptied the parked rows just as the cursor parked the next event behind them: stranded. */
+    /** Guards against this failure: requeue emptied the parked rows just as the cursor parked the next event behind them: stranded. */
     @Test
     void requeueing_while_more_is_parked_strands_nothing() {
         Random random = new Random(55);
@@ -240,7 +240,7 @@ class FailingEventsTest {
         assertThat(database.number("select count(*) from fanout.parked_event")).isZero();
     }
 
-    /** Scar 33: the database was down for a minute, and thousands of events were parked as poison. */
+    /** Guards against this failure: the database was down for a minute, and thousands of events were parked as poison. */
     @Test
     @Tag("long")
     void a_store_that_is_down_parks_nothing_however_much_waits() {

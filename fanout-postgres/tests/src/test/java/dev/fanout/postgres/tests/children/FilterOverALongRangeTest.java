@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Scar 34: a filter that matched nothing for a long range never moved its cursor, every restart scanned it again, and the lag
+ * Guards against this failure: a filter that matched nothing for a long range never moved its cursor, every restart scanned it again, and the lag
  * was never 0. 50,000 records by default; the profile {@code volume} says 500,000.
  */
 @FanoutTest

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Scar 33: the database was down for a minute, and thousands of events were parked as poison. Here it is killed while
+ * Guards against this failure: the database was down for a minute, and thousands of events were parked as poison. Here it is killed while
  * children of every kind are at work; one of them also writes to it by itself, as its foreign store. For 5 seconds by default;
  * the profile {@code volume} says a minute.
  */

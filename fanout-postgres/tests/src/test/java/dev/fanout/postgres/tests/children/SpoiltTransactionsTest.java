@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
-/** Scar 54, through the commit: a transactional event that shows to be bad only when the projection has returned. */
+/** A transactional event that shows to be bad only when the projection has returned. */
 @FanoutTest
 class SpoiltTransactionsTest {
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Scar 39, for whole engines: transactional children hold a connection while they work, and everything else goes on. */
+/** Transactional children hold a connection while they work, and everything else goes on. */
 @FanoutTest
 class CrowdedPoolTest {
 

@@ -15,7 +15,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Scars 14 and 39: whatever pool the application has. */
+/** Whatever pool the application has. */
 @FanoutTest
 class PoolsTest {
 

@@ -10,7 +10,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Scar 13: a pooled connection was used for listening, reported as a leak and recycled. */
+/** Guards against this failure: a pooled connection was used for listening, reported as a leak and recycled. */
 @FanoutTest
 @Tag("long")
 class QuietPoolTest {

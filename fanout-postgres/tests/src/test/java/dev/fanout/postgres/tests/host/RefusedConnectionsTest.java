@@ -16,7 +16,7 @@ import java.sql.Statement;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Scar 40: an append that could not be part of a transaction was silently lost. */
+/** Guards against this failure: an append that could not be part of a transaction was silently lost. */
 @FanoutTest
 class RefusedConnectionsTest {
 

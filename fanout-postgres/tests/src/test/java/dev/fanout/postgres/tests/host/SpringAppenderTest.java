@@ -30,7 +30,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Scar 40: an append that nothing would commit throws. The pool has auto-commit off, so each connection looks alive. */
+/** An append that nothing would commit throws. The pool has auto-commit off, so each connection looks alive. */
 @FanoutTest
 class SpringAppenderTest {
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Scar 47: a publication committed asynchronously is lost in a crash of the server while the relay's memory goes on; v2
+ * Guards against this failure: a publication committed asynchronously is lost in a crash of the server while the relay's memory goes on; v2
  * was published before v1. Whoever would write the log to disk meanwhile is stopped, so that the commit is surely lost.
  */
 class LostCommitTest {

@@ -77,7 +77,7 @@ class StagesTest {
         assertThat(latency.apply()).isPositive();
     }
 
-    /** Scar 12: with nothing to publish, only its silence tells. */
+    /** With nothing to publish, only its silence tells. */
     @Test
     void a_stopped_relay_tells_in_its_lane_though_nothing_waits() throws Exception {
         store.stopRelay().await();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Scars 41 and 42: the library's schema and the application's neither see nor touch each other. */
+/** The library's schema and the application's neither see nor touch each other. */
 @FanoutTest
 class HostMigrationsTest {
 

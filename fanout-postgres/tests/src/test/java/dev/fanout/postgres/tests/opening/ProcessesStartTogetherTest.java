@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Scar 21 with real processes, all told to go at once. */
+/** Concurrent starts with real processes, all told to go at once. */
 @FanoutTest
 @Tag("long")
 class ProcessesStartTogetherTest {

@@ -129,7 +129,7 @@ class StartRefusedTest {
                 .hasMessageContaining("PostgresStore.script()");
     }
 
-    /** Scar 7: a sequence that gives out blocks reordered what was appended. */
+    /** Guards against this failure: a sequence that gives out blocks reordered what was appended. */
     @ParameterizedTest
     @ValueSource(strings = {"cache 50", "increment 50"})
     void a_sequence_that_hands_out_blocks_or_steps_over_numbers_is_refused(String changed) {

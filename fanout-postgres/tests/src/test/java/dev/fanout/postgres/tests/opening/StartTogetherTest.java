@@ -20,7 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
-/** Scar 21: eight replicas started on an empty schema, and all but one failed. */
+/** Guards against this failure: eight replicas started on an empty schema, and all but one failed. */
 @FanoutTest
 class StartTogetherTest {
 

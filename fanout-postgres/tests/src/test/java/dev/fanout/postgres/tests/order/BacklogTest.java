@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Scar 4: rows at the boundary of a page were lost, and paging over equal timestamps ended early. */
+/** Guards against this failure: rows at the boundary of a page were lost, and paging over equal timestamps ended early. */
 @FanoutTest
 @Tag("long")
 class BacklogTest {

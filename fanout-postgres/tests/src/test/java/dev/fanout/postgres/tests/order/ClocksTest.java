@@ -14,7 +14,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Scar 8: an older replica's clock ran ahead, and order followed it. */
+/** Guards against this failure: an older replica's clock ran ahead, and order followed it. */
 @FanoutTest
 class ClocksTest {
 

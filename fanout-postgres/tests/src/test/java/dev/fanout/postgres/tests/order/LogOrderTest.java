@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Scars 1, 2, 3, 5, 9, 48 and 51: whoever else has a transaction open. */
+/** Whoever else has a transaction open. */
 @FanoutTest
 class LogOrderTest {
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyManager;
 
-/** Scar 6: after dump and restore into a young cluster, stored transaction ids lay in the future. */
+/** Guards against this failure: after dump and restore into a young cluster, stored transaction ids lay in the future. */
 @FanoutTest
 class RestoreTest {
 

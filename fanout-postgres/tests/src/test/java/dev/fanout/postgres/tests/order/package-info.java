@@ -1,2 +1,3 @@
-/** Scars 1 to 9 and 48 to 51: what is committed is delivered, once, in the order of versions. */
+// SPDX-License-Identifier: Apache-2.0
+/** What is committed is delivered, once, in the order of versions. */
 package dev.fanout.postgres.tests.order;

@@ -29,8 +29,8 @@ import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /**
- * A node whose listener alone is cut off, while another process appends. Scar 10: a row committed between the poll and the
- * listening waited for the next append. Scar 11: a listener was deaf for sixteen minutes.
+ * A node whose listener alone is cut off, while another process appends. Guards against this failure: a row committed between the poll and the
+ * listening waited for the next append. Guards against this failure: a listener was deaf for sixteen minutes.
  */
 @FanoutTest
 class DeafNodeTest {
@@ -106,7 +106,7 @@ class DeafNodeTest {
         diary.assertToldOnceInOrder();
     }
 
-    /** Scar 12: a listener spun against a server that refused it, or gave up while health stayed green. */
+    /** Guards against this failure: a listener spun against a server that refused it, or gave up while health stayed green. */
     @Test
     void a_listener_that_is_refused_tries_at_most_once_a_second_and_health_tells_until_it_is_let_in() {
         ears.refuse();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Scars 22 and 25: heartbeats starved among handlers, or ended before the last handler did. */
+/** Guards against this failure: heartbeats starved among handlers, or ended before the last handler did. */
 @FanoutTest
 class BusyOwnerTest {
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Scar 46: connections grew with tenants × nodes. The system property {@code fanout.tenants} says how many there are: 500 in the
+ * Guards against this failure: connections grew with tenants × nodes. The system property {@code fanout.tenants} says how many there are: 500 in the
  * full form.
  */
 @FanoutTest

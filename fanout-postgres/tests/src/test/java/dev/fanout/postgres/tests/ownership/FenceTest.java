@@ -45,7 +45,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Scar 18: a fencing token was computed and checked by nobody. Each stale write is tried twice: as it is, and by a store
+ * Guards against this failure: a fencing token was computed and checked by nobody. Each stale write is tried twice: as it is, and by a store
  * whose fence always agrees; the second commits, so that nothing but the fence refuses the first.
  */
 @FanoutTest

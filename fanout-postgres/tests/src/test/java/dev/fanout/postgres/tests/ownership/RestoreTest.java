@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Scar 60: a restored primary at v5, a store at v9: the store refused the new v6 to v9. */
+/** Guards against this failure: a restored primary at v5, a store at v9: the store refused the new v6 to v9. */
 class RestoreTest {
 
     @TempDir

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Scar 17: two nodes both believed that they owned a partition. The owner's process is stopped beyond its lease (SIGSTOP), another
+ * Guards against this failure: two nodes both believed that they owned a partition. The owner's process is stopped beyond its lease (SIGSTOP), another
  * takes over, and the first goes on (SIGCONT). Who told what stands in the database.
  */
 @FanoutTest

@@ -27,7 +27,7 @@ import java.util.concurrent.CountDownLatch;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** Scars 24 and 30: leadership stayed until its timeout; a slow handler blocked everybody. */
+/** Guards against this failure: leadership stayed until its timeout; a slow handler blocked everybody. */
 @FanoutTest
 class TakeOverTest {
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Scar 50: a dead listener's backend keeps the relay awake. It is ended; one of a node that lives is not. */
+/** A dead listener's backend keeps the relay awake. It is ended; one of a node that lives is not. */
 @FanoutTest
 class WakeHolderTest {
 

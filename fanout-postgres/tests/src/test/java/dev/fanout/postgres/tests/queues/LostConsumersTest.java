@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Scars 17 and 25 for consumers: one is killed with items in its hands, or stopped beyond its lease and goes on. */
+/** One is killed with items in its hands, or stopped beyond its lease and goes on. */
 @FanoutTest
 @Tag("long")
 class LostConsumersTest {

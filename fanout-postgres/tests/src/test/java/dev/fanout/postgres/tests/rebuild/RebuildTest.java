@@ -153,7 +153,7 @@ class RebuildTest {
         }
     }
 
-    /** Scar 59: v1 was still open when its page passed, v2 came on the next one, and the gate dropped v1. */
+    /** Guards against this failure: v1 was still open when its page passed, v2 came on the next one, and the gate dropped v1. */
     @Test
     void versions_that_are_committed_between_two_pages_come_once_and_in_order() throws Exception {
         Halting halting = new Halting(60);

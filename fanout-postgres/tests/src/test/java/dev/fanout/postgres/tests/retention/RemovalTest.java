@@ -68,7 +68,7 @@ class RemovalTest {
         database.reset();
     }
 
-    /** Scar 45: deadlocks between clean-up and work under load. A queue's ledger goes with the log, while its lines are filled and worked off. */
+    /** Guards against this failure: deadlocks between clean-up and work under load. A queue's ledger goes with the log, while its lines are filled and worked off. */
     @Test
     @Tag("long")
     void removal_under_full_load_causes_no_deadlock_and_nobody_waits_for_a_lock_of_its() throws Exception {
@@ -242,7 +242,7 @@ class RemovalTest {
         return new HikariDataSource(config);
     }
 
-    /** Scar 56: the hole between where a cursor stood and what it read next was skipped silently. */
+    /** Guards against this failure: the hole between where a cursor stood and what it read next was skipped silently. */
     @Test
     void records_removed_between_two_reads_of_a_cursor_are_counted_one_by_one() throws Exception {
         CountDownLatch reached = new CountDownLatch(1);

@@ -1,2 +1,3 @@
-/** Scars 45, 56: old records go, and nobody waits, and no loss is silent. */
+// SPDX-License-Identifier: Apache-2.0
+/** Old records go, and nobody waits, and no loss is silent. */
 package dev.fanout.postgres.tests.retention;

@@ -59,7 +59,7 @@ class LeasesTest {
         assertThat(parts.leases.take("never/taken", 0, first.node())).isEmpty();
     }
 
-    /** Scar 57: an owner was stopped inside its transaction, with a lock on the lease's row, and take-over waited without bound. */
+    /** Guards against this failure: an owner was stopped inside its transaction, with a lock on the lease's row, and take-over waited without bound. */
     @Test
     void an_owner_stalled_inside_its_transaction_is_ended_by_the_taker() throws Exception {
         Lease stale = parts.lease("lane/7");

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Scars 11 and 12: a listener that was deaf for sixteen minutes, and one that was lost and spun, or never came back. */
+/** Guards against this failure: a listener that was deaf for sixteen minutes, and one that was lost and spun, or never came back. */
 @FanoutTest
 class ListenerLossTest {
 

@@ -182,7 +182,7 @@ class WakeInterleavingsTest {
         assertThat(letGo()).isPositive();
     }
 
-    /** Scar 50: the try-lock stayed with a session when a later part of the statement failed. */
+    /** Guards against this failure: the try-lock stayed with a session when a later part of the statement failed. */
     @Test
     void an_append_that_fails_after_it_tried_for_the_lock_leaves_none_with_its_session() throws Exception {
         try (Connection tx = begin()) {
@@ -198,7 +198,7 @@ class WakeInterleavingsTest {
         assertThat(letGo()).isPositive();
     }
 
-    /** Scar 50: a queued exclusive request made all shared tries fail, and nobody notified a relay that had not got it. */
+    /** Guards against this failure: a queued exclusive request made all shared tries fail, and nobody notified a relay that had not got it. */
     @Test
     void while_a_relay_wants_a_lane_that_is_taken_appends_go_on_to_notify() throws Exception {
         try (Connection slow = database.connect()) {

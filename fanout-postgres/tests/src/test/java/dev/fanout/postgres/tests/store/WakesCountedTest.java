@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A whole engine with the poll set to one hour, and appends from another process's engine: what is delivered was woken, and
- * each notification is counted. One at rest, almost none under load (scar 15: one on every commit capped the database).
+ * each notification is counted. One at rest, almost none under load (one on every commit capped the database).
  */
 @FanoutTest
 class WakesCountedTest {

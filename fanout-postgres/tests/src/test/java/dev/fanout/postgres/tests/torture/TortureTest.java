@@ -22,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +36,7 @@ import org.slf4j.LoggerFactory;
  * {@code -Dfanout.torture.seed} which faults strike whom in which order. Each run injects all kinds of faults, round by round,
  * one in 40 seconds at the least, and fails if fewer of a kind struck a batch in flight.
  */
+@Tag("long")
 class TortureTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(TortureTest.class);

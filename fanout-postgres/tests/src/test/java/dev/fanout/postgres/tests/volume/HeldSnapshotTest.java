@@ -35,7 +35,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Scars 51 and 52: what somebody's open snapshot costs, which keeps every dead row. */
+/** What somebody's open snapshot costs, which keeps every dead row. */
 @FanoutTest
 @Tag("long")
 class HeldSnapshotTest {

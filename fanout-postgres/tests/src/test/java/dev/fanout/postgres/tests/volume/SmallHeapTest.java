@@ -12,7 +12,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Scar 44: a backlog was loaded whole into memory. The profile {@code volume} says 1,000,000 rows and 128 MB. */
+/** Guards against this failure: a backlog was loaded whole into memory. The profile {@code volume} says 1,000,000 rows and 128 MB. */
 @FanoutTest
 @Tag("long")
 class SmallHeapTest {

@@ -100,7 +100,7 @@ class AppendPlanTest {
                 .hasMessageContaining("empty batch");
     }
 
-    /** Scar 43: a NUL in a payload was refused by the database, and with it the application's transaction. */
+    /** Guards against this failure: a NUL in a payload was refused by the database, and with it the application's transaction. */
     @Test
     void a_payload_that_can_not_be_stored_is_refused_with_the_type_of_the_event() {
         assertRefused(Append.to("asset", "1").eventJson("asset.made", "{"), "payload of asset.made", "not JSON");

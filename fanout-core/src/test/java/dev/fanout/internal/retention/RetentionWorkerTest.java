@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The janitor on virtual time, against a database clock of its own. Scar 58: the clock was set forward, and retention emptied the log. */
+/** The janitor on virtual time, against a database clock of its own. Guards against this failure: the clock was set forward, and retention emptied the log. */
 class RetentionWorkerTest {
 
     private static final Instant BEGIN = Instant.parse("2026-11-30T12:00:00Z");
