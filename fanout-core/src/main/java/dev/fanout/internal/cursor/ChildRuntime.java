@@ -22,18 +22,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a child of this node drives, and how: the same for all its partitions.
+ * The delivery target and state that all partitions of a child share on this node.
  *
  * @param <T> the transaction handle of the store
- * @param spec the declaration
- * @param childFilter what lets events through
- * @param way the same with the filters of its parents; fails where this process does not know them all
- * @param childHealth what the child did lately
- * @param streamForwarding how records go on to the child stream; null for anything else
- * @param lines into whose lines events are put; null for anything but a queue
- * @param incarnation which life of the database delivers
- * @param called holds the projection to call: that of the spec, within any interceptors
- * @param calledFromHistory the same for events that are read from the history
+ * @param spec the child's declaration
+ * @param childFilter the child's own filter
+ * @param way supplies that filter combined with those of the parents; throws if this process does not declare them all
+ * @param childHealth the child's recent successes and failures
+ * @param streamForwarding forwards records to the child stream; null for other kinds of child
+ * @param lines creates the delivery that enqueues for instances; null unless the child is a queue
+ * @param incarnation the database incarnation that delivered events carry
+ * @param called holds the projection to call: the declared one, wrapped in any interceptors
+ * @param calledFromHistory like {@code called}, for events that are read from the history
  */
 public record ChildRuntime<T>(
         ChildSpec<T> spec,
@@ -46,7 +46,7 @@ public record ChildRuntime<T>(
         ChildSpec<T> called,
         ChildSpec<T> calledFromHistory) {
 
-    /** Creates a drive without interceptors. */
+    /** Creates a runtime without interceptors. */
     ChildRuntime(
             ChildSpec<T> spec,
             ChildFilter childFilter,
@@ -58,7 +58,9 @@ public record ChildRuntime<T>(
         this(spec, childFilter, way, childHealth, streamForwarding, lines, incarnation, spec, spec);
     }
 
-    /** The same for the history, whose events have passed no parent. */
+    /**
+     * Returns the runtime for a backfill. It also applies the parents' filters, which history events have not passed.
+     */
     public ChildRuntime<T> filling() {
         return new ChildRuntime<>(
                 spec, way.get(), way, childHealth, null, null, incarnation, calledFromHistory, calledFromHistory);
@@ -68,7 +70,10 @@ public record ChildRuntime<T>(
         return spec.isLatestOnly();
     }
 
-    /** The name MUST be the attachment's: a copy has to catch up while its child waits for the switch with all transactions that it may have. */
+    /**
+     * Creates the delivery for one partition. {@code name} MUST be the attachment's name, because transactions are
+     * limited per name: a new generation has to catch up while the child's own transactions all wait for the switch.
+     */
     Delivery<T> delivery(
             String name,
             CursorStores<T> cursorStores,
@@ -107,7 +112,7 @@ public record ChildRuntime<T>(
                         .toList();
     }
 
-    /** Tells that a step is written. */
+    /** Signals the relay if a committed checkpoint forwarded records. */
     void wrote(Advance step) {
         if (streamForwarding != null && !step.forwarded().isEmpty()) {
             streamForwarding.written().run();

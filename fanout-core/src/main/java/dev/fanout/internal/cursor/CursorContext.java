@@ -12,17 +12,9 @@ import dev.fanout.spi.Platform;
 import java.util.function.BiConsumer;
 
 /**
- * What all cursors of a node share.
+ * The collaborators that all cursors of a node share.
  *
- * @param logCache the records in memory
- * @param memoryBudget how much each may hold
- * @param settings the numbers
- * @param listener who hears of deliveries
- * @param leaseGuard whether leases may still be used
- * @param waiterRegistry who waits for events
- * @param recentFailures where failures are noted that others should see
- * @param strange hears of a child whose projection does not know an event, and why
- * @param platform time and randomness for pauses
+ * @param strange receives the child's name and the reason when a projection reports an unknown event
  */
 public record CursorContext(
         LogCache logCache,
@@ -35,13 +27,7 @@ public record CursorContext(
         BiConsumer<String, String> strange,
         Platform platform) {
 
-    /**
-     * Returns the same, but for what is remembered, and by which numbers.
-     *
-     * @param memory the records in memory
-     * @param numbers the numbers
-     * @return other surroundings
-     */
+    /** Returns a copy with another cache and other settings. */
     public CursorContext with(LogCache memory, Settings numbers) {
         return new CursorContext(
                 memory, memoryBudget, numbers, listener, leaseGuard, waiterRegistry, recentFailures, strange, platform);

@@ -21,8 +21,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who hears of what becomes of a child's records in a partition: the listener of all, the log of changes, whoever waits for an
- * event, and whoever asks what failed last.
+ * Reports the delivery results of one partition of a child to the listener, the logger, threads in {@code awaitApplied}
+ * and {@link RecentFailures}.
  */
 public final class CursorReporter implements HangListener {
 
@@ -60,12 +60,12 @@ public final class CursorReporter implements HangListener {
         this.strange = strange;
     }
 
-    /** How often it failed since all went well. */
+    /** Returns the number of failed attempts since the last recovery. */
     int failures() {
         return failures;
     }
 
-    /** A step is written. */
+    /** Reports a committed checkpoint. */
     void written(Advance step, List<LogRecord> acknowledged) {
         List<Event> events = acknowledged.stream().map(LogRecord::event).toList();
         waiterRegistry.applied(child, events);
@@ -76,7 +76,7 @@ public final class CursorReporter implements HangListener {
         listener.delivered(child, partition, now.applied(), now.gated(), now.skipped(), now.filtered());
         if (now.lost() > 0) {
             LOG.warn(
-                    "child={} partition={} lost={} records had been removed before the child got them;"
+                    "child={} partition={} lost={} records had been removed before the child received them;"
                             + " it is marked as in need of a rebuild",
                     child,
                     partition,
@@ -91,7 +91,7 @@ public final class CursorReporter implements HangListener {
         }
     }
 
-    /** An attempt failed, and the next comes after a pause. The cause's own text may fail, too. */
+    /** Reports a failed attempt that is retried after {@code pause}. Tolerates a cause whose message throws. */
     void failed(Outcome refusal, long position, Duration pause) {
         failures++;
         String why = DeliveryResult.why(refusal);
@@ -112,17 +112,17 @@ public final class CursorReporter implements HangListener {
         listener.failed(child, partition, failures, cause, pause);
     }
 
-    /** The step itself failed, and not the child: whoever runs it says so in the log, and tries again. */
+    /** Records a failure of the worker itself, as opposed to the child. The worker's runner logs it and retries. */
     void stepFailed(RuntimeException cause) {
         failed.add(new Failed(attachment, partition, DeliveryResult.why(Outcome.failed(cause))));
     }
 
-    /** A call does not return, interrupted or not: it is for people to say what is to become of it. */
+    /** Reports a call that has not returned despite an interrupt, and so needs an operator. */
     @Override
     public void hangs(Duration elapsed) {
         LOG.warn(
                 "child={} partition={} elapsed={} a call of its projection or filter was interrupted and does not return;"
-                        + " the partition stands still until it does: see the thread dump for where, and"
+                        + " the partition is blocked until it does: find the call in a thread dump, and"
                         + " restart the process if it never will",
                 child,
                 partition,
@@ -132,20 +132,20 @@ public final class CursorReporter implements HangListener {
         listener.hanging(child, partition, elapsed);
     }
 
-    /** A call that was reported has returned after all. */
+    /** Reports that a hanging call has returned. */
     @Override
     public void returned(Duration elapsed) {
         LOG.warn(
-                "child={} partition={} elapsed={} the call returned, and the partition goes on",
+                "child={} partition={} elapsed={} the call returned, and the partition resumes",
                 child,
                 partition,
                 elapsed);
     }
 
-    /** A slab was too much to read. */
+    /** Reports that a batch was too large to read. */
     void unreadable(long position, int records, Throwable cause) {
         LOG.warn(
-                "child={} partition={} position={}: a slab can't be read, reading less records={}",
+                "child={} partition={} position={}: a batch can't be read, retrying with records={}",
                 child,
                 partition,
                 position,
@@ -153,7 +153,7 @@ public final class CursorReporter implements HangListener {
                 cause);
     }
 
-    /** Nothing fails any more. */
+    /** Reports recovery, if an attempt had failed. */
     void flows() {
         if (failures > 0) {
             warnThrottled(
@@ -170,7 +170,7 @@ public final class CursorReporter implements HangListener {
         failed.warnings().warn(LOG, "child=" + child + " " + what, format, arguments);
     }
 
-    /** Entities are set aside, durably. */
+    /** Reports entities whose parking is committed. */
     void parked(List<Poison> parked) {
         for (Poison one : parked) {
             LogRecord record = one.record();

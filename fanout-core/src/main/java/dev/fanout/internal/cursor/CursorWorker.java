@@ -41,36 +41,39 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives one child through one partition: read a slab exactly at the cursor, drop what the filter and the gate have against,
- * deliver the rest, wait for every acknowledgement, and only then write gates and cursor, fenced by the lease.
+ * Delivers one partition to one child. Each step reads a batch at the cursor, drops the records that the filter or the
+ * gate rejects, delivers the rest, waits for every acknowledgement, and then writes a checkpoint (gates and cursor),
+ * fenced by the lease.
  *
- * <p>The effect comes before the cursor, so a crash between them repeats and never loses. Whatever fails, the next step begins at
- * the cursor as stored, with what was acknowledged before the failure behind it or behind its gate. The cursor moves over all that
- * was examined, delivered or not.
+ * <p>Delivery precedes the checkpoint, so a crash between them repeats events and never loses any. After a failure the
+ * next step starts at the stored cursor; events acknowledged earlier are behind the cursor or their gate. The cursor
+ * advances over all examined records, delivered or not.
  *
- * <p>The position and the gates in memory are those that this worker wrote itself under its lease, and a slab may be from
- * memory too. A ledger whose head is another, or a log that does not hold the last record of the step as it was delivered
- * (a crash lost an asynchronous commit), refuses the write, and everything is read again. A foreign store has the
- * events by then, newer ones before those that are repeated; so a connection that was lost is reason enough to read
- * everything again before the next delivery.
+ * <p>The worker caches the position and gates that it wrote under its lease, and may read a batch from the {@link
+ * LogCache}. The store rejects a checkpoint if the stored cursor differs, or if the log no longer holds the
+ * checkpoint's last record as delivered (a crash lost an asynchronous commit). The worker then reloads everything. By
+ * then an external store would have received newer events ahead of the repeated ones, so the worker also reloads after
+ * every lost connection, before it delivers again.
  *
- * <p>States: idle → delivering → idle; delivering → failing, where nothing of the child succeeds: it pauses, ever longer, and
- * sets nothing aside; delivering → holding, where others succeed and some entities don't: those alone pause, and are parked
- * if they go on failing ({@link RetryTracker}).
+ * <p>If nothing of the child succeeds, the whole partition backs off and nothing is parked. If only some entities fail,
+ * those alone back off, and are parked if they keep failing ({@link RetryTracker}).
  *
  * @param <T> the transaction handle of the store
  */
 public final class CursorWorker<T> implements Worker, LogCache.Reader {
 
-    /** A delay child looks at the database's clock at least this often. */
+    /** A delayed child reads the database clock at least this often. */
     private static final Duration LONGEST_SLEEP = Duration.ofSeconds(30);
 
     private static final int FIRST_SLAB = 512;
 
-    /** How much of a parked entity is tried first: its events come one after the other, and one call is to be in time with them. */
+    /**
+     * Size of the first redelivery page. It is small because an entity's events are applied sequentially, within one
+     * call's timeout.
+     */
     private static final int FIRST_PAGE = 8;
 
-    /** Whoever waits for the cursor does not wait for longer until a requeue, however long, lets it go on. */
+    /** How long redelivery of parked events may run before the cursor gets a step. */
     private static final Duration REPLAYED_AT_ONCE = Duration.ofSeconds(1);
 
     private final Lease lease;
@@ -104,17 +107,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     private @Nullable Deadline deadline;
     private @Nullable Deadline replaying;
 
-    /**
-     * Makes the cursor of a child in a partition.
-     *
-     * @param lease the lease of the child's partition
-     * @param attachment the child's attachment
-     * @param partition the partition
-     * @param cursorStores where records are read, and cursors, gates and parked events kept
-     * @param childRuntime what the child drives
-     * @param cursorContext what all cursors of the node share
-     * @param signal asks for a step
-     */
+    /** Creates the worker. Running {@code signal} requests a step. */
     public CursorWorker(
             Lease lease,
             Attachment attachment,
@@ -178,20 +171,10 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         return lease.resource();
     }
 
-    /**
-     * Returns whose cursor it is.
-     *
-     * @return the child's name
-     */
     public String child() {
         return attachment.child();
     }
 
-    /**
-     * Returns for which attachment it is.
-     *
-     * @return the attachment
-     */
     public Attachment attachment() {
         return attachment;
     }
@@ -209,27 +192,26 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     @Override
     public void grown() {
         Deadline known = sleep;
-        // nothing that comes now is due before what it sleeps for
+        // Records published now cannot be due before the one that the worker is sleeping for.
         if (known == null || known.isOver(platform.nanoTime())) {
             signal.run();
         }
     }
 
-    /** Tells that something is asked for parked events. */
+    /** Signals that a requeue or discard of parked events was requested. */
     public void asked() {
         asked.set(true);
         signal.run();
     }
 
-    /** Tells that what it remembers may be more than the store does. */
+    /** Invalidates the cached state, which may be ahead of the store. The next step reloads it. */
     public void doubt() {
         cacheInvalidation.raise();
     }
 
     /**
-     * Says whether it would be told of a lost connection. Where it would not, each step begins with what is stored.
-     *
-     * @param told whether somebody calls {@link #doubt()} when there is reason to
+     * Sets whether {@link #doubt()} will be called when a connection is lost. If not, every step starts by reading the
+     * stored cursor.
      */
     public void trust(boolean told) {
         partitionReader.trust(told);
@@ -263,7 +245,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
             return examine().orSooner(delivery.aside()).orSooner(asked.get() ? NextStep.NOW : NextStep.ON_SIGNAL);
         } catch (StoreUnavailableException lost) {
             doubt();
-            // so much may have taken longer than an answer may
+            // The batch may have been too large for the network timeout.
             slabSizer.slower();
             throw lost;
         } catch (FencedException stale) {
@@ -285,7 +267,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         }
     }
 
-    /** Reads less and less, at last event by event: only the one that can't be read is in the way. */
+    /** Shrinks the batch, down to one record, so that only the unreadable record blocks the cursor. */
     private NextStep withLess(Throwable tooMuch) {
         boolean lookedFurther = slabSelector.narrow(cursorState.position());
         doubt();
@@ -314,7 +296,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         asked.set(true);
     }
 
-    /** One page of what is asked for parked events, then the next one, or whatever is next if that has waited for a while. */
+    /** Processes one page of a requeue or discard request. */
     private NextStep replay() throws Exception {
         if (replaying == null) {
             replaying = new Deadline(platform.nanoTime(), REPLAYED_AT_ONCE);
@@ -356,7 +338,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         return NextStep.after(length);
     }
 
-    /** A cursor that was busy waits once for a thin slab to grow; one that was idle never does. */
+    /** Returns whether to wait for a small batch to grow. A busy cursor waits once; an idle one never waits. */
     private boolean isWorthFattening(List<LogRecord> slab) {
         return lastWasFull && !lingered && slab.size() < slabSizer.records() / 4;
     }
@@ -394,7 +376,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
                 : NextStep.NOW;
     }
 
-    /** The entities to set aside, settled as parked. */
+    /** Selects the entities to park, and marks them as parked in the plan. */
     private List<Poison> poison(SlabPlan plan, DeliveryAttempt<T> deliveryAttempt, long begun) {
         boolean alone =
                 !deliveryAttempt.hasSucceeded() && slabSelector.isTooQuiet(plan, retryTracker, attachment.isCopy());
@@ -415,7 +397,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         }
     }
 
-    /** Nothing succeeds, or the projection asked for it: the whole partition waits. */
+    /** Pauses the whole partition, because nothing succeeds or the projection asked for a pause. */
     private NextStep failing(Outcome refusal) {
         Duration length = refusal instanceof Outcome.Retry retry
                 ? DeliveryResult.pause(retry)

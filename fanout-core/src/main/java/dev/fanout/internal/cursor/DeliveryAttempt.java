@@ -10,7 +10,6 @@ import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.delivery.RetryTracker;
 import dev.fanout.internal.delivery.SlabPlan;
 import dev.fanout.internal.delivery.SlabPlan.Due;
-import dev.fanout.internal.lookahead.TenantInterleaver;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
@@ -26,15 +25,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt at a slab: all that is to be taken of it at once, in {@link TenantInterleaver} of its tenants, and, where something is refused, the
- * rest entity by entity, so that one broken event holds up no other. Where nothing at all succeeds for a while it stops trying: the
- * store is probably down. It begins nothing more once the partition may be another's.
+ * One attempt to deliver a batch. Delivers the events in bulk, in the chunks that the caller supplies. After a failure
+ * it retries entity by entity, so that a poison event blocks no other entity. It gives up if nothing succeeds for a
+ * second, because the target is probably down, and starts no call once the lease may be lost.
  *
  * @param <T> the transaction handle of the store
  */
 final class DeliveryAttempt<T> {
 
-    /** How long to try one entity after another while none succeeds. */
+    /** How long to probe entity by entity while none succeeds. */
     private static final long PROBING = Duration.ofSeconds(1).toNanos();
 
     private final SlabPlan plan;
@@ -68,33 +67,32 @@ final class DeliveryAttempt<T> {
         this.platform = platform;
     }
 
-    /** What was refused last, if anything was. */
+    /** Returns the last failure, or null if there was none. */
     @Nullable
     Outcome refusal() {
         return refusal;
     }
 
-    /** How many events it has handed over. */
+    /** Returns the number of events passed to the child. */
     int handed() {
         return handed;
     }
 
-    /** How many nanoseconds the child took for them. */
+    /** Returns the nanoseconds spent in delivery calls. */
     long worked() {
         return worked;
     }
 
-    /** Whether anything was acknowledged. */
+    /** Returns whether any event was acknowledged. */
     boolean hasSucceeded() {
         return succeeded;
     }
 
-    /** Whether the projection said that the whole partition is to wait. */
+    /** Returns whether the projection asked the whole partition to wait. */
     boolean isOver() {
         return DeliveryResult.isForAll(refusal);
     }
 
-    /** Tries all that is due. */
     void run() throws Exception {
         if (plan.due().isEmpty()) {
             return;
@@ -106,11 +104,11 @@ final class DeliveryAttempt<T> {
             List<Due> share = shares.next();
             tried.addAll(share);
             hand(share);
-            // MUST stop where only a part was taken: the next share would raise the gates above the rest
+            // MUST stop after a partly delivered chunk: the next would raise the gates above the rest.
             isSettled = share.stream().allMatch(plan::isSettled);
         }
         if (refusal != null) {
-            // only now: what takes long to fail must not take the others' time too
+            // The deadline starts now, so that a slow failure does not use up the other entities' time.
             oneByOne(tried, Deadline.forParts(begun, platform.nanoTime()));
         }
     }
@@ -126,7 +124,7 @@ final class DeliveryAttempt<T> {
         List<Due> left = plan.due().stream()
                 .filter(one -> !known.contains(one.entityNo()))
                 .toList();
-        // whether a single event is broken, or all is, only others can tell
+        // Only other entities can distinguish a poison event from an outage.
         for (List<Due> entity : entities(left)) {
             if (succeeded || mustEnd(time)) {
                 return;
@@ -140,7 +138,9 @@ final class DeliveryAttempt<T> {
         return isOver() || !owned.getAsBoolean() || (succeeded ? time.isOver(now) : now - time.begun() > PROBING);
     }
 
-    /** In a different order each time, so that a probe that stops early meets all of them in the end. */
+    /**
+     * Groups unsettled events by entity, rotated randomly so that probes that stop early eventually reach every entity.
+     */
     private List<List<Due>> entities(List<Due> some) {
         List<Due> open = some.stream()
                 .filter(one -> !plan.isSettled(one) && isBeforeBroken(one))
@@ -152,7 +152,9 @@ final class DeliveryAttempt<T> {
         return entities;
     }
 
-    /** What comes before an entity's broken event was good, and may have been rolled back with it. */
+    /**
+     * Returns whether an event precedes its entity's failed event. Such an event may have been rolled back with it.
+     */
     private boolean isBeforeBroken(Due one) {
         Due known = broken.get(one.entityNo());
         return known == null || one.index() < known.index();
@@ -164,7 +166,8 @@ final class DeliveryAttempt<T> {
         long begun = platform.nanoTime();
         List<Handed> groups = delivery.hand(plan, events, checkpointer);
         worked += platform.nanoTime() - begun;
-        // MUST come before any failure: a call that ran beside one does not prove that the store was up after it
+        // MUST record successes first: a call concurrent with a failure does not prove that the target was up
+        // afterwards.
         groups.forEach(group -> group.events().stream().filter(plan::isSettled).forEach(one -> flows(one, alarms)));
         for (Handed group : groups) {
             judge(group);
@@ -188,12 +191,15 @@ final class DeliveryAttempt<T> {
         broken.put(failed.entityNo(), failed);
         retryTracker.failed(failed.record(), refused, platform.nanoTime());
         if (oneEntity && at > 0 && !plan.isSettled(events.get(0))) {
-            // what was good of it went with the transaction of what was not
+            // Redeliver the events that were rolled back with the failed one.
             hand(events.subList(0, at));
         }
     }
 
-    /** A projection may skip an event without asking its store. */
+    /**
+     * Records an acknowledged event. A skip does not prove that the target is up, since a projection may skip without
+     * contacting it.
+     */
     private void flows(Due one, long alarms) {
         succeeded = true;
         if (plan.disposition(one.index()) == Disposition.SKIPPED) {

@@ -33,11 +33,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out what people ask for parked events, a page at a time, within the loop of the partition's owner: what the cursor comes to
- * between two pages queues up behind what is left.
+ * Executes requeue and discard requests for parked events, one page at a time, in the loop of the partition's owner.
+ * Events of the entity that the cursor reaches between two pages are parked behind the remaining ones.
  *
- * <p>States of an entity: parked → asked for → replayed in order: flowing if all of it went well, otherwise parked again with
- * the new cause, and without what was acknowledged.
+ * <p>Events are redelivered in order. If all succeed, the entity is released. Otherwise its unacknowledged events stay
+ * parked, with the new cause.
  *
  * @param <T> the transaction handle of the store
  */
@@ -55,11 +55,8 @@ final class ParkedRedelivery<T> {
     private final BiConsumer<Advance, List<LogRecord>> written;
 
     /**
-     * Makes the replay of a partition.
-     *
-     * @param slabSizer how much a page is
-     * @param platform the clock
-     * @param written hears of each step written and of the events that it acknowledged
+     * Creates the redelivery of a partition. {@code written} receives each committed checkpoint and the events that it
+     * acknowledged.
      */
     ParkedRedelivery(
             Attachment attachment,
@@ -85,10 +82,10 @@ final class ParkedRedelivery<T> {
     }
 
     /**
-     * What a page came to.
+     * The result of one page.
      *
-     * @param worked whether anything was asked for, so that there may be more
-     * @param refusal what the projection refused with, if it did
+     * @param worked whether there was a request, so that more work may remain
+     * @param refusal the projection's failure, if any
      */
     record Page(boolean worked, Optional<Outcome> refusal) {
 
@@ -96,13 +93,13 @@ final class ParkedRedelivery<T> {
         private static final Page DONE = new Page(true, Optional.empty());
     }
 
-    /** How many records are parked, between the cursor and the first position that the log still holds. */
+    /** Counts the parked records between the cursor and {@code first}, the first position that the log still holds. */
     long parkedUpTo(long first) {
         long at = cursorState.at().position();
         return first > at ? parked.count(attachment, partition, at, first) : 0;
     }
 
-    /** Does one page of the oldest request. */
+    /** Processes one page of the oldest request. */
     Page next() throws Exception {
         List<Request> requests = parked.requests(attachment, partition, 1);
         if (requests.isEmpty()) {
@@ -152,7 +149,10 @@ final class ParkedRedelivery<T> {
         return new Page(true, Optional.ofNullable(refusal));
     }
 
-    /** What was good before a refused event, and went with its transaction, is handed over again: the refused one is to blame. */
+    /**
+     * Delivers events, and redelivers those that were rolled back with a failed one, so that the failure is attributed
+     * to the right event.
+     */
     private @Nullable Outcome hand(SlabPlan plan, List<Due> events, PageSteps steps) throws Exception {
         Outcome refusal = null;
         for (Handed group : delivery.hand(plan, events, steps)) {
@@ -168,11 +168,12 @@ final class ParkedRedelivery<T> {
     }
 
     /**
-     * What the child's filter says of parked events: it may be what failed, and events that queued up were never shown to it.
+     * The result of filtering parked events. They are filtered on redelivery because the filter may be what failed, and
+     * it never saw the events that were parked behind the first.
      *
-     * @param events those before the first that it fails for
-     * @param filtered those of them that it keeps out, by position
-     * @param failure what it failed with
+     * @param events the events before the first one for which the filter failed
+     * @param filtered those that the filter rejected, by position
+     * @param failure the filter's failure, or null
      */
     private record Shown(
             List<LogRecord> events,
@@ -198,12 +199,14 @@ final class ParkedRedelivery<T> {
         written.accept(step, acknowledged);
     }
 
-    /** The cursor counts a record when it passes it; one that was parked ahead of it is not counted as parked yet. */
+    /**
+     * Returns whether the cursor has passed a record. A record parked ahead of the cursor is not yet counted as parked.
+     */
     private boolean isPassed(LogRecord record) {
         return record.position() < cursorState.at().position();
     }
 
-    /** The steps of one page: all that is settled from its beginning is no longer parked. */
+    /** Builds the checkpoints of one page, which release its settled prefix. */
     private final class PageSteps implements Checkpointer {
         private final Request request;
         private final long entity;
@@ -272,7 +275,10 @@ final class ParkedRedelivery<T> {
             return new Blocked(entity, refused.event().version(), DeliveryResult.why(why), 1, request.asks());
         }
 
-        /** A request whose event was refused is answered, but for one that is only to be tried later. */
+        /**
+         * Writes the page's last checkpoint. A failure completes the request, unless it only asks the partition to
+         * wait.
+         */
         void finish(@Nullable Outcome refusal) {
             int settled = plan.settledFromStart();
             List<Blocked> blocked = refusal == null || DeliveryResult.isForAll(refusal)

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * The steps of one slab.
+ * Builds the checkpoints of one batch.
  *
  * @param <T> the transaction handle of the store
  */
@@ -26,13 +26,10 @@ final class SlabCheckpointer<T> implements Checkpointer {
     private final long parkedBefore;
 
     /**
-     * Makes the steps.
+     * Creates the checkpointer of a batch.
      *
-     * @param plan what is to be done, and has been
-     * @param cursorState where the cursor stands
-     * @param childRuntime what the child drives
-     * @param arrived hears of each step written and of the records that it acknowledged
-     * @param parkedBefore how many of the records that are gone before the slab's first are parked
+     * @param arrived receives each committed checkpoint and the records that it acknowledged
+     * @param parkedBefore how many of the expired records before the batch are parked
      */
     SlabCheckpointer(
             SlabPlan plan,
@@ -49,7 +46,7 @@ final class SlabCheckpointer<T> implements Checkpointer {
 
     @Override
     public void prepare() {
-        // where the entities stand was looked up for the plan
+        // The planner has already loaded the gates.
         cursorState.at();
     }
 
@@ -58,7 +55,7 @@ final class SlabCheckpointer<T> implements Checkpointer {
         return step(List.of());
     }
 
-    /** Makes the step that writes what is settled by now, and sets entities aside. */
+    /** Builds a checkpoint that stores everything settled so far and parks the given entities. */
     Advance step(List<Blocked> blocked) {
         long from = cursorState.at().position();
         long to = Math.max(from, plan.to());
@@ -67,7 +64,7 @@ final class SlabCheckpointer<T> implements Checkpointer {
                 to, counts(from), plan.gates(), parking, childRuntime.forwarded(plan.acknowledged()), plan.last());
     }
 
-    /** What is parked outlives its place in the log, and what has overtaken was settled before it went: neither is lost. */
+    /** Counts dispositions. An expired record is not lost if it is parked or was settled ahead of the cursor. */
     private Counts counts(long from) {
         Counts counts = plan.counts(from);
         if (counts.lost() == 0) {

@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the records of one step to the child's filter and to the gates, also those that come while the others are delivered. What
- * comes of it is a plan.
+ * Builds the {@link SlabPlan} of one step by applying the child's filter and the gates to the selected records,
+ * including those that arrive during delivery.
  */
 final class SlabPlanner {
 
@@ -30,7 +30,7 @@ final class SlabPlanner {
     private final Platform platform;
     private final Map<Long, Disposition> settled;
 
-    /** Of each entity that is left alone, from which position on. */
+    /** For each entity that this step defers, the first deferred position. */
     private final Map<Long, Long> still = new HashMap<>();
 
     private final SlabPlan plan;
@@ -38,15 +38,10 @@ final class SlabPlanner {
     private @Nullable Outcome refusal;
 
     /**
-     * Examines a view.
+     * Plans the selected records.
      *
-     * @param view what is before the cursor
-     * @param filterRunner the child's filter
-     * @param cursorState where cursor and entities stand
-     * @param retryTracker the entities that are left alone for now
-     * @param latestOnly whether an event that a newer one of the slab supersedes need not be delivered
-     * @param platform the clock
-     * @param begun when the step began
+     * @param latestOnly whether to skip an event that a newer one in the batch supersedes
+     * @param begun the start of the step, in monotonic nanoseconds
      */
     SlabPlanner(
             SlabSelector.View view,
@@ -69,34 +64,34 @@ final class SlabPlanner {
         blame(sifted);
     }
 
-    /** What is to be done, and has been. */
     SlabPlan plan() {
         return plan;
     }
 
-    /** What the filter failed with last, if it did. */
+    /** Returns the filter's last failure, or null. */
     @Nullable
     Outcome refusal() {
         return refusal;
     }
 
-    /** What was settled ahead of the cursor before this step, by position. */
+    /** Returns the records settled ahead of the cursor before this step, by position. */
     Map<Long, Disposition> ahead() {
         return cursorState.ahead();
     }
 
     /**
-     * Returns whether all could be shown to the filter. If not, nothing more may come in this step: what is left was before it.
+     * Returns whether the filter saw every record. If not, no records may be added, because they would precede the
+     * unfiltered ones.
      */
     boolean isWhole() {
         return isWhole;
     }
 
     /**
-     * Examines more, which overtakes the rest.
+     * Adds records to deliver ahead of the cursor.
      *
-     * @param newcomers records from behind all others
-     * @return whether all could be shown to the filter, as in {@link #isWhole}
+     * @param newcomers records positioned after all planned ones
+     * @return whether the filter saw all of them, as in {@link #isWhole}
      */
     boolean add(List<LogRecord> newcomers) {
         FilterRunner.Sifted sifted = sift(newcomers);
@@ -108,8 +103,8 @@ final class SlabPlanner {
 
     private FilterRunner.Sifted sift(List<LogRecord> records) {
         if (filterRunner.defersParked()) {
-            // MUST NOT be shown what is parked: it may be what hangs, and what has a row ahead of the cursor is counted
-            // as parked
+            // The filter MUST NOT see parked events: they may be what makes it hang, and a record with a parked row
+            // ahead of the cursor has to be counted as parked.
             gatesOf(records).forEach((entity, gate) -> {
                 if (gate.parked()) {
                     still.put(entity, 0L);
@@ -126,7 +121,7 @@ final class SlabPlanner {
         return !still.isEmpty() && record.position() >= still.getOrDefault(record.entityNo(), Long.MAX_VALUE);
     }
 
-    /** A filter that fails is a failure of the event, once it is its turn: its entity is held like any other that fails. */
+    /** Treats a filter failure as a failure of the event, once no earlier event of its entity is pending. */
     private void blame(FilterRunner.Sifted sifted) {
         if (sifted.failures().isEmpty()) {
             return;
@@ -136,7 +131,7 @@ final class SlabPlanner {
         Set<Long> withEarlier = plan.left().stream().map(SlabPlan.Due::entityNo).collect(Collectors.toSet());
         for (FilterRunner.Failed one : sifted.failures()) {
             long entity = one.record().entityNo();
-            // one that is parked is known to be broken, and says nothing of the child
+            // A parked entity is known to fail, so it says nothing about the child's health.
             if (!withEarlier.contains(entity)
                     && !gates.getOrDefault(entity, Gate.OPEN).parked()) {
                 retryTracker.failed(one.record(), one.refusal(), platform.nanoTime());

@@ -28,21 +28,24 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What a cursor has before it: the next slab. Where tenants share a child that is slow, there is more to see: tenants take
- * {@link TenantInterleaver}, some overtake ({@link TenantLookahead}), and a {@link TimeSlice} ends when another has come. Where a held entity has all of the
- * slab, others pass it ({@link RetryLookahead}).
+ * Selects the records of a cursor's next step, normally the next batch.
  *
- * <p>An application that names no tenant pays nothing for it, and neither does a child that is done with a slab in no time.
+ * <p>If several tenants share a slow child, it interleaves them ({@link TenantInterleaver}), adds events of quiet
+ * tenants from beyond the batch ({@link TenantLookahead}) and delivers in short {@link TimeSlice}s. This costs nothing
+ * for an application without tenants or for a fast child. If entities in retry backoff fill the batch, it adds events
+ * of other entities ({@link RetryLookahead}).
  */
 final class SlabSelector {
 
-    /** Fewer are not worth a step where most of them are not for the child. */
+    /** Preferred minimum of records per time slice. Fewer are not worth a step if the filter rejects most of them. */
     private static final int SIGHT = 512;
 
-    /** A child is slow if others would notice how long it takes for a full slab. */
+    /** A child is slow if a full batch would take longer than this. */
     private static final long NOTICED = Duration.ofMillis(100).toNanos();
 
-    /** What takes longer besides was a database that stood still, and is no measure for the next step. */
+    /**
+     * Cap on the measured overhead of a step. More indicates a database stall, which does not predict the next step.
+     */
     private static final long STALLED = Duration.ofSeconds(1).toNanos();
 
     private final PartitionReader partitionReader;
@@ -64,16 +67,7 @@ final class SlabSelector {
     private int lastTaken;
     private long besides;
 
-    /**
-     * Looks at nothing yet.
-     *
-     * @param partitionReader where records come from
-     * @param settings how much a slab is
-     * @param memoryBudget how much of that this node has room for
-     * @param slabSizer how fast the child is
-     * @param platform the clock, and threads to read on
-     * @param atOnce how many events it takes at the same time
-     */
+    /** Creates a selector. {@code atOnce} is the child's concurrency. */
     SlabSelector(
             PartitionReader partitionReader,
             Settings settings,
@@ -91,21 +85,16 @@ final class SlabSelector {
     }
 
     /**
-     * What is before a cursor.
+     * The records selected for one step.
      *
-     * @param records the records; those that overtake come last
-     * @param slab how many of the first are the cursor's slab
-     * @param dueIn where there are none, or none but of held entities, how long until there may be, if that is known
-     * @param isFar whether it goes on behind the slab, and maybe not all of it is handed over at once
+     * @param records the batch, followed by any records to deliver ahead of the cursor
+     * @param slab how many leading records form the batch
+     * @param dueIn if nothing is deliverable, the time until something may be, if known
+     * @param isFar whether lookahead was used, so that the step may deliver only some of the records
      */
     record View(List<LogRecord> records, int slab, Optional<Duration> dueIn, boolean isFar) {}
 
-    /**
-     * Looks.
-     *
-     * @param cursorState where the cursor stands
-     * @param held the entities that are held
-     */
+    /** Selects the records at the cursor. */
     View from(CursorState<?> cursorState, RetryTracker held) {
         long position = cursorState.at().position();
         boolean mayLookFar = !partitionReader.isPaged() && position >= narrowUntil;
@@ -130,14 +119,15 @@ final class SlabSelector {
         return new View(records, view.slab(), Optional.empty(), true);
     }
 
-    /** Whether held entities are all that there is before the cursor, and nobody else may pass them any more. */
+    /** Returns whether entities in backoff fill the batch and the lookahead limit is reached. */
     boolean isFull(CursorState<?> cursorState) {
         return isBlocked && retryLookahead.isFull(cursorState.ahead());
     }
 
     /**
-     * Whether there is too little to deliver to tell broken events from an outage. Behind a page nobody can be found to tell. A copy is
-     * in no hurry, and must not take its child's place for having parked what an outage refused.
+     * Returns whether there is too little traffic to distinguish poison events from an outage. A paged source cannot
+     * look ahead for other entities. A new generation uses a limit of one entity: it can wait, and must not go live by
+     * parking events that an outage rejected.
      */
     boolean isTooQuiet(SlabPlan plan, RetryTracker held, boolean isCopy) {
         int few = isCopy ? 1 : ChildHealth.FEW;
@@ -158,10 +148,13 @@ final class SlabSelector {
         return new View(slab.records(), slab.records().size(), slab.dueIn(), false);
     }
 
-    /** Has the next slab read while this one keeps all hands busy: what they do at once is soon done, and reading is not. */
+    /**
+     * Prefetches the next batch during delivery, because reading would otherwise dominate the time of a concurrent
+     * child.
+     */
     private void readOn(List<LogRecord> slab) {
         long next = slab.get(slab.size() - 1).position() + 1;
-        // the next may be twice as large
+        // The next batch may be twice as large.
         partitionReader.ahead(
                 next, Math.min(2 * slabSizer.records(), settings.slabRecords()), slabSizer.bytes(), platform);
     }
@@ -184,12 +177,10 @@ final class SlabSelector {
     }
 
     /**
-     * Says what of a view to hand over now. Who has failed before comes last: it may take long to fail, and whether it is at fault
-     * shows when others have succeeded.
+     * Splits the plan into chunks to deliver in sequence. Entities that failed before come last: they may fail slowly,
+     * and only the success of others shows whether they are at fault.
      *
-     * @param slabPlanner of the view, and of who comes meanwhile
-     * @param held the entities that are held
-     * @return what to hand over together, one after the other
+     * @param held the entities in retry backoff
      */
     Iterator<List<Due>> shares(SlabPlanner slabPlanner, Set<Long> held) {
         SlabPlan plan = slabPlanner.plan();
@@ -209,7 +200,7 @@ final class SlabSelector {
         return TenantInterleaver.order(plan.left(), tenantLookahead.crowd());
     }
 
-    /** The same, if nobody has come. */
+    /** Merges newly arrived records into {@code rest}. Returns the same list if there are none. */
     private List<Due> withNewcomers(List<Due> rest, SlabPlanner slabPlanner) {
         if (!slabPlanner.isWhole()) {
             return rest;
@@ -222,13 +213,7 @@ final class SlabSelector {
         return slabPlanner.add(newcomers) ? order(slabPlanner.plan()) : List.of();
     }
 
-    /**
-     * Notes how long a step took.
-     *
-     * @param view what was before the cursor
-     * @param deliveryAttempt what was handed over
-     * @param nanos how long all of it took
-     */
+    /** Records that a step took {@code nanos} in total. */
     void took(View view, DeliveryAttempt<?> deliveryAttempt, long nanos) {
         slabSizer.took(view.isFar() ? deliveryAttempt.handed() : view.slab(), nanos);
         lastTaken = deliveryAttempt.handed();
@@ -238,16 +223,16 @@ final class SlabSelector {
         }
     }
 
-    /** What is left of the records that were read last: they are read once, however little is taken at a time. */
+    /** Returns the remainder of the last read, so that short time slices do not read the same records again. */
     private List<LogRecord> remembered(long position) {
         long passed = known.isEmpty() ? 0 : position - known.get(0).position();
         return passed < 0 || passed >= known.size() ? List.of() : known.subList((int) passed, known.size());
     }
 
     /**
-     * Looks less far until the cursor is behind what could not be read.
+     * Disables lookahead until the cursor has passed the records that could not be read.
      *
-     * @return whether it looked further than it must
+     * @return whether the last selection used lookahead
      */
     boolean narrow(long position) {
         narrowUntil =
@@ -255,7 +240,7 @@ final class SlabSelector {
         return looksFar;
     }
 
-    /** Forgets what it has seen. */
+    /** Discards buffered records and lookahead progress. */
     void forget() {
         known = List.of();
         tenantLookahead.forget();

@@ -6,9 +6,9 @@ import dev.fanout.spi.Appends.Route;
 import java.util.function.Function;
 
 /**
- * How records go on to a child stream.
+ * Forwards records to a child stream.
  *
- * @param route where a record goes
- * @param written tells that there is something new in the outbox, committed
+ * @param route computes the destination of an event
+ * @param written signals that new outbox rows are committed
  */
 public record StreamForwarding(Function<Event, Route> route, Runnable written) {}

@@ -3,15 +3,17 @@ package dev.fanout.internal.delivery;
 
 import dev.fanout.spi.Cursors.Advance;
 
-/** The steps in which what a delivery settles is written. */
+/** Builds the checkpoints that store the results of a delivery. */
 public interface Checkpointer {
 
-    /** Looks up what the next step needs: it is made while a delivery holds a connection, and there may be no other. */
+    /**
+     * Loads what {@link #next} needs. That runs while the delivery holds a connection, and the pool may have no other.
+     */
     void prepare();
 
-    /** Makes the step that writes what is settled by now. */
+    /** Builds a checkpoint of everything settled so far. */
     Advance next();
 
-    /** Tells that this step is written. */
+    /** Records that a checkpoint is committed. */
     void written(Advance step);
 }

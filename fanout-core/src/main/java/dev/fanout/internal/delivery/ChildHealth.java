@@ -5,7 +5,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * What a child did lately, in all its partitions on this node: whether what it drives works. Safe for use by many threads.
+ * Tracks the recent successes and failures of a child across its partitions on this node, to judge whether its target
+ * is up. Thread-safe.
  */
 public final class ChildHealth {
 
@@ -20,23 +21,23 @@ public final class ChildHealth {
     private long alarms;
     private boolean suspect;
 
-    /** Nothing has been tried. */
+    /** Creates a tracker with no recorded calls. */
     public ChildHealth() {}
 
-    /** Notes that an entity has begun to fail; returns the number of that alarm. */
+    /** Records the first failure of an entity, and returns the failure's sequence number. */
     synchronized long alarm() {
         return ++alarms;
     }
 
-    /** How often one has. */
+    /** Returns the sequence number of the latest first failure. */
     synchronized long alarms() {
         return alarms;
     }
 
     /**
-     * Notes that what the child drives took something. A call that began before an alarm does not prove that it works since.
+     * Records a successful call. It proves recovery only from failures that preceded its start.
      *
-     * @param alarmsBefore {@link #alarms()} when the call began
+     * @param alarmsBefore the value of {@link #alarms()} when the call began
      */
     synchronized void succeeded(long alarmsBefore) {
         proven = Math.max(proven, alarmsBefore);
@@ -64,27 +65,30 @@ public final class ChildHealth {
         return failing.size() <= 1;
     }
 
-    /** Returns whether only a few entities fail and no other has joined them for so many nanoseconds, as it would in an outage. */
+    /**
+     * Returns whether at most {@link #FEW} entities fail and none was added for {@code nanos}. An outage would keep
+     * adding entities.
+     */
     synchronized boolean isConfinedFor(long nanos, long now) {
         return failing.size() <= FEW && now - lastJoined >= nanos;
     }
 
-    /** Whether something new has failed, and nothing succeeded after that. */
+    /** Returns whether a new entity has failed and nothing has succeeded since. */
     synchronized boolean isSuspect() {
         return suspect;
     }
 
-    /** Whether a call has succeeded that began after an alarm. */
+    /** Returns whether a call that began after the given failure has succeeded. */
     synchronized boolean hasWorkedSince(long alarm) {
         return proven >= alarm;
     }
 
     /**
-     * Notes that an event failed. If nothing has succeeded since it first did, what the child drives may be what is broken.
+     * Judges a failure, and marks the target as suspect if nothing has succeeded since the event first failed.
      *
-     * @param alarm the number of its first failure
-     * @return whether the event is at fault: something has succeeded since it first failed, and nothing new failed after
-     *     that
+     * @param alarm the sequence number of the event's first failure
+     * @return whether the event is at fault: a call has succeeded since its first failure, and no new entity failed
+     *     after that
      */
     synchronized boolean isAtFault(long alarm) {
         suspect |= !hasWorkedSince(alarm);

@@ -25,8 +25,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the owner of a child's partition remembers of what it wrote itself under its lease: cursor, gates, and what is
- * settled ahead of the cursor. All of it can be read again.
+ * Caches what the owner of a partition wrote under its lease: the cursor, the gates and the records settled ahead of
+ * the cursor. All of it can be recovered from the store.
  *
  * @param <T> the transaction handle of the store
  */
@@ -51,7 +51,7 @@ public final class CursorState<T> {
         this.gates = new GateCache(slab);
     }
 
-    /** Where the cursor stands, read where it is not remembered. */
+    /** Returns the cursor, loading it if necessary. */
     public Cursor at() {
         Cursor known = at;
         if (known == null) {
@@ -62,27 +62,26 @@ public final class CursorState<T> {
         return known;
     }
 
-    /** The partition whose cursor it is. */
     public int partition() {
         return partition;
     }
 
-    /** The position last known, for others to look at. */
+    /** Returns the last known position. Any thread may call this. */
     public long position() {
         return position;
     }
 
-    /** Where entities stand. */
+    /** Returns the gates of the given entities, loading those that are not cached. */
     public Map<Long, Gate> gates(Collection<Long> entities) {
         return gates.of(entities, unknown -> cursors.gates(attachment, unknown));
     }
 
-    /** What is settled ahead of the cursor, by position. */
+    /** Returns the records settled ahead of the cursor, by position. */
     public Map<Long, Disposition> ahead() {
         return ahead;
     }
 
-    /** What became of records ahead of the cursor and before a position, but for those that are parked. */
+    /** Counts the records settled between the cursor and {@code position}, except parked ones. */
     public Counts aheadBefore(long position) {
         Counts counts = Counts.NONE;
         for (Map.Entry<Long, Disposition> one : ahead.entrySet()) {
@@ -93,7 +92,9 @@ public final class CursorState<T> {
         return counts;
     }
 
-    /** Takes in what became of a record that the cursor has not come to, unless it never will. */
+    /**
+     * Records the disposition of a record ahead of the cursor. Ignores history records, which the cursor never reaches.
+     */
     public void settleAhead(long at, Disposition disposition) {
         if (at < Aside.OF_HISTORY) {
             ahead.put(at, disposition);
@@ -101,15 +102,15 @@ public final class CursorState<T> {
     }
 
     /**
-     * Makes a step from where the cursor stands. It reads nothing: a transactional delivery makes it while it holds its
-     * connection, and another may never come. So where the entities stand has been looked up before.
+     * Builds a checkpoint that starts at the current cursor. The cursor and the gates must already be loaded: a
+     * transactional delivery calls this while it holds a connection, and the pool may never supply another.
      *
      * @param to the new position
-     * @param counts what it adds
-     * @param newer the new highest versions applied
-     * @param parking what is set aside, and what no longer is
-     * @param forwarded what goes on to a child stream
-     * @param last the last record that it settles
+     * @param counts the counts to add
+     * @param newer the new highest applied version of each entity
+     * @param parking the records to park and to release
+     * @param forwarded the records to publish to a child stream
+     * @param last the last record that the checkpoint settles
      */
     public Advance step(
             long to,
@@ -129,23 +130,26 @@ public final class CursorState<T> {
                 lease, attachment, partition, from, from.next(to, counts), newer, passed, parking, forwarded, last);
     }
 
-    /** Another number after each time that everything was forgotten: whoever remembers more of the store forgets it, too. */
+    /** Returns a counter that {@link #forget} increments, so that dependent caches can invalidate themselves. */
     public int memory() {
         return memory;
     }
 
-    /** A step that moves nothing, for what is written beside the cursor. */
+    /** Builds a checkpoint that does not move the cursor, to fence other writes. */
     public Advance standing() {
         return step(at().position(), Counts.NONE, Map.of(), Parking.NONE, List.of(), Optional.empty());
     }
 
-    /** Writes a step, and takes it in. */
+    /** Writes a checkpoint and updates the cached state. */
     public void write(Advance step) {
         writeOnly(step);
         written(step);
     }
 
-    /** Writes a step. Where that is refused since the attachment is over, whoever comes after is to know what was delivered. */
+    /**
+     * Writes a checkpoint without updating the cached state. If it is fenced because the attachment has ended, records
+     * the delivered versions for the succeeding attachment.
+     */
     public void writeOnly(Advance step) {
         try {
             cursors.advance(step);
@@ -161,12 +165,12 @@ public final class CursorState<T> {
                 cursors.delivered(attachment, delivered);
             }
         } catch (FanoutException unsaid) {
-            // what comes again is new then, as after any lost lease
+            // Redelivered events then count as new, as after any lost lease.
             stale.addSuppressed(unsaid);
         }
     }
 
-    /** Takes in a step that is written. */
+    /** Updates the cached state with a committed checkpoint. */
     public void written(Advance step) {
         at = step.to();
         position = step.to().position();
@@ -177,12 +181,12 @@ public final class CursorState<T> {
         gates.changed(step.parking().freed().stream().map(Freed::entityNo).toList());
     }
 
-    /** Tells that a step is over, and how many cursors share the node's memory. */
+    /** Trims the gate cache after a step, given the number of cursors that share the node's memory. */
     public void rest(int cursors) {
         gates.rest(cursors);
     }
 
-    /** Reads the cursor again, and gates when they are needed. Returns whether the store still has all that was written. */
+    /** Reloads the cursor and drops the cached gates. Returns whether the stored cursor equals the cached one. */
     public boolean isAsStored() {
         Cursor remembered = at;
         Cursor stored = cursors.cursor(attachment, partition);
@@ -197,14 +201,13 @@ public final class CursorState<T> {
         gates.clear();
     }
 
-    /** Forgets everything, also what was settled ahead. */
+    /** Drops all cached state, including the records settled ahead of the cursor. */
     public void forget() {
         memory++;
         reload();
         ahead.clear();
     }
 
-    /** The gate of one entity. */
     public Gate gate(long entity) {
         return gates(Set.of(entity)).getOrDefault(entity, Gate.OPEN);
     }

@@ -11,47 +11,35 @@ import dev.fanout.spi.Platform;
 import java.util.List;
 
 /**
- * How events reach what a child drives.
+ * Delivers events to the target of a child.
  *
  * @param <T> the transaction handle of the store
  */
 public interface Delivery<T> {
 
     /**
-     * Hands over events, and settles those that are acknowledged.
+     * Delivers events, and settles the acknowledged ones in the plan.
      *
-     * @param plan where they are settled
-     * @param events which events, in log order
-     * @param checkpointer makes the step that writes what is settled by then, where the delivery itself writes it
-     * @return the groups of events that were handed over together, with what was said of each
-     * @throws Exception if a step could not be written; then nothing of it is
+     * @param events the events, in log order
+     * @param checkpointer builds the checkpoint, for a delivery that writes it itself
+     * @return the events of each call, with its result
+     * @throws Exception if a checkpoint could not be written; no part of it is then stored
      */
     List<Handed> hand(SlabPlan plan, List<Due> events, Checkpointer checkpointer) throws Exception;
 
     /**
-     * Does a bounded part of what there is to do beside the cursor, between its steps.
+     * Does a bounded amount of background work between the cursor's steps.
      *
-     * @return when there is more to do
-     * @throws Exception if a step could not be written; then nothing of it is
+     * @return when to call again
+     * @throws Exception if a checkpoint could not be written; no part of it is then stored
      */
     default NextStep aside() throws Exception {
         return NextStep.ON_SIGNAL;
     }
 
-    /** Makes deliveries that need more of a cursor than its events, one for each partition. */
+    /** Creates, for each partition, a delivery that needs access to the cursor's state. */
     interface Maker {
 
-        /**
-         * Makes one.
-         *
-         * @param <T> the transaction handle of the store
-         * @param childFilter the child's filter
-         * @param projectionInvoker watches over user code
-         * @param cursorState where the cursor stands
-         * @param cursorStores where it reads and writes
-         * @param platform the clock
-         * @return the delivery
-         */
         <T> Delivery<T> make(
                 ChildFilter childFilter,
                 ProjectionInvoker projectionInvoker,
@@ -60,19 +48,12 @@ public interface Delivery<T> {
                 Platform platform);
     }
 
-    /**
-     * Events that were handed over together.
-     *
-     * @param events the events
-     * @param deliveryResult what was said of them
-     */
+    /** The events of one call, and its result. */
     record Handed(List<Due> events, DeliveryResult deliveryResult) {}
 
     /**
-     * Publishes to a child stream: the step that moves the cursor does it.
-     *
-     * @param <T> the transaction handle of the store
-     * @return the delivery
+     * Returns the delivery for a child stream. It acknowledges every event, because the checkpoint itself publishes
+     * them.
      */
     static <T> Delivery<T> forward() {
         return (plan, events, checkpointer) -> {
@@ -83,12 +64,6 @@ public interface Delivery<T> {
         };
     }
 
-    /**
-     * Returns the events themselves.
-     *
-     * @param events those that are due
-     * @return the same, without their places
-     */
     static List<Event> eventsOf(List<Due> events) {
         return events.stream().map(Due::event).toList();
     }

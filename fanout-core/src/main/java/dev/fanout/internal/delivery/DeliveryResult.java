@@ -10,17 +10,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a projection said of events that it was handed.
+ * The result of one call to a projection.
  *
- * @param outcomes of the first so many events, up to the first that is not acknowledged
- * @param whole whether it failed as a whole, so that its outcome says nothing of the event that it stands for
+ * @param outcomes the outcomes up to and including the first that is not an acknowledgement
+ * @param whole whether the call failed as a whole, so that the failure cannot be attributed to one event
  */
 public record DeliveryResult(List<Outcome> outcomes, boolean whole) {
 
-    /** A store that asks to be left alone is not asked thousands of times a second. */
+    /**
+     * Minimum pause after {@code Outcome.Retry}, so that a struggling target is not called thousands of times a second.
+     */
     private static final Duration LEFT_ALONE = Duration.ofMillis(10);
 
-    /** Checks the answers of a call that returned. */
+    /** Validates the outcomes that a call returned. A missing outcome is a failure of that event. */
     static DeliveryResult of(List<Event> handed, @Nullable List<Outcome> answered) {
         List<Outcome> outcomes = answered == null ? List.of() : answered;
         for (int i = 0; i < handed.size(); i++) {
@@ -36,44 +38,44 @@ public record DeliveryResult(List<Outcome> outcomes, boolean whole) {
         return new DeliveryResult(List.copyOf(outcomes.subList(0, handed.size())), false);
     }
 
-    /** Says that the call failed. */
+    /** Returns the result of a call that failed as a whole. */
     static DeliveryResult failed(Throwable cause) {
         return new DeliveryResult(List.of(Outcome.failed(cause)), true);
     }
 
-    /** The same, but for another reason of the refusal. */
+    /** Returns a copy with another cause of failure. */
     DeliveryResult because(Throwable cause) {
         return new DeliveryResult(with(outcomes.subList(0, acknowledged()), Outcome.failed(cause)), whole);
     }
 
-    /** How many were acknowledged. */
+    /** Returns the number of acknowledged events. */
     public int acknowledged() {
         return refusal() == null ? outcomes.size() : outcomes.size() - 1;
     }
 
-    /** What was said of the first event that was not acknowledged, if any. */
+    /** Returns the outcome of the first unacknowledged event, or null. */
     public @Nullable Outcome refusal() {
         Outcome last = outcomes.isEmpty() ? null : outcomes.get(outcomes.size() - 1);
         return last == null || last.acknowledged() ? null : last;
     }
 
-    /** Whether it says nothing of the event itself: then the whole partition waits, and no attempt is counted. */
+    /** Returns whether an outcome pauses the whole partition, without counting an attempt against the event. */
     public static boolean isForAll(@Nullable Outcome refusal) {
         return refusal instanceof Outcome.Retry || refusal instanceof Outcome.Unknown;
     }
 
-    /** How long a projection is left alone that asked for it. */
+    /** Returns the pause that a projection requested, but at least 10 ms. */
     public static Duration pause(Outcome.Retry retry) {
         return retry.after().compareTo(LEFT_ALONE) < 0 ? LEFT_ALONE : retry.after();
     }
 
-    /** Whether another attempt can't help: the projection says so, or can't read what is stored. */
+    /** Returns whether a retry is pointless: the projection asked to park the event, or cannot decode it. */
     static boolean isHopeless(Outcome refusal) {
         return refusal instanceof Outcome.Park
                 || (refusal instanceof Outcome.Failed failed && Throwables.isUnreadable(failed.cause()));
     }
 
-    /** Says why, for people. */
+    /** Describes a failure for operators. */
     public static String why(Outcome refusal) {
         if (refusal instanceof Outcome.Park park) {
             return park.why();

@@ -3,19 +3,19 @@ package dev.fanout.internal.delivery;
 
 import dev.fanout.spi.Cursors.Counts;
 
-/** What becomes of a record. */
+/** The processing state of a record. */
 public enum Disposition {
-    /** Not settled: the cursor stops before it. */
+    /** Not settled; the cursor stops before it. */
     PENDING,
     APPLIED,
     GATED,
     SKIPPED,
     FILTERED,
     PARKED,
-    /** Was parked, and given up before the cursor passed it. */
+    /** Parked, and then discarded before the cursor passed it. */
     DISCARDED;
 
-    /** One record of this fate, as it is counted. */
+    /** Returns the counts for one record with this disposition. */
     public Counts asCounts() {
         return switch (this) {
             case PENDING -> Counts.NONE;

@@ -18,18 +18,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
 /**
- * Delivers to a foreign store: all events in one call, or several entities at a time and each in order. No connection is held
- * meanwhile; what is settled is written by the worker afterwards.
+ * Delivers to an external store, either all events in one call or several entities concurrently, each in order. Holds
+ * no database connection; the worker writes the checkpoint afterwards.
  *
- * <p>No fence reaches such a store. So no further call MUST begin once the partition may be another's: it would write what is old
- * over what the new owner has written.
+ * <p>An external store cannot be fenced. A call therefore MUST NOT start once the lease may be lost: it would overwrite
+ * the new owner's data with older data.
  *
  * @param <T> the transaction handle of the store
- * @param projection the projection
- * @param concurrency how many calls at a time
- * @param projectionInvoker makes them
- * @param owned whether the partition is this node's for certain
- * @param platform runs them
+ * @param concurrency the maximum number of concurrent calls
+ * @param owned whether this node certainly still holds the lease
  */
 public record ExternalDelivery<T>(
         Projection projection,
@@ -55,7 +52,7 @@ public record ExternalDelivery<T>(
                 : List.of(all);
     }
 
-    /** So that the event that is at fault is the one that is blamed. */
+    /** Delivers events singly, to find the one that fails. */
     private List<Handed> oneByOne(List<Due> events, Deadline time) {
         List<Handed> handed = new ArrayList<>();
         for (int i = 0; i < events.size() && owned.getAsBoolean(); i++) {
@@ -85,7 +82,10 @@ public record ExternalDelivery<T>(
         return List.copyOf(handed);
     }
 
-    /** The store has asked to be left alone, or is silent: then each further call might take as long. */
+    /**
+     * Returns whether the target asked for a pause or timed out. After a timeout, every further call might take as
+     * long.
+     */
     private static boolean stopsOthers(Handed group) {
         Outcome refusal = group.deliveryResult().refusal();
         return DeliveryResult.isForAll(refusal)
@@ -96,7 +96,7 @@ public record ExternalDelivery<T>(
         return new Handed(events, projectionInvoker.call(Delivery.eventsOf(events), projection::apply));
     }
 
-    /** So that no long one is left over when all others are done. */
+    /** Sorts entities by event count, descending, so that no long call runs alone at the end. */
     private static List<List<Due>> longestFirst(Collection<List<Due>> entities) {
         return entities.stream()
                 .sorted(Comparator.comparingInt((List<Due> events) -> events.size())

@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Shows records to a child's filter. A filter that fails has failed for that event, whatever it threw. A function is user
- * code: it has as long as a call of a projection ({@link CallWatchdog#test}).
+ * Applies a child's filter to records. Anything that the filter throws is a failure of that event. A filter function is
+ * user code, so it has the same timeout as a projection call ({@link CallWatchdog#test}).
  */
 public final class FilterRunner {
 
@@ -26,12 +26,11 @@ public final class FilterRunner {
     private final boolean ofHistory;
 
     /**
-     * Makes the sieve of a child's partition.
+     * Creates the filter runner of a partition.
      *
-     * @param childFilter the filter
-     * @param way all filters on the way to the child, for what a rebuild has set aside: it has not come by the parents
-     * @param projectionInvoker watches over the function
-     * @param ofHistory whether the records are a rebuild's
+     * @param way supplies all filters on the delivery path, for records that a rebuild parked and that did not pass the
+     *     parents
+     * @param ofHistory whether the records come from a rebuild
      */
     public FilterRunner(
             ChildFilter childFilter,
@@ -44,39 +43,32 @@ public final class FilterRunner {
         this.ofHistory = ofHistory;
     }
 
-    /**
-     * A record that the filter failed for.
-     *
-     * @param index which of those shown
-     * @param record the record
-     * @param refusal what it failed with
-     */
+    /** A record for which the filter failed, with its index in the input. */
     public record Failed(int index, LogRecord record, Outcome refusal) {}
 
     /**
-     * What became of some records.
+     * The result of filtering.
      *
-     * @param examined the first so many of them. One at which the filter hung is the last: the next may hang as long, and a
-     *     close or a lost lease must not wait for all of them
-     * @param failures those that the filter failed for, at most one of an entity
+     * @param examined the examined prefix of the input. It ends at a record on which the filter timed out: the next may
+     *     take as long, and shutdown or a lost lease must not wait for them all
+     * @param failures the filter's failures, at most one per entity
      */
     public record Sifted(List<LogRecord> examined, List<Failed> failures) {}
 
     /**
-     * Whether what queues up behind a parked event is left to be shown when it is requeued. Not so in a history, which
-     * has events that would never have reached the child.
+     * Returns whether events behind a parked one are filtered only on requeue. False for a history, which contains
+     * events that would never have reached the child.
      */
     public boolean defersParked() {
         return !childFilter.isAll() && !ofHistory;
     }
 
     /**
-     * Shows records.
+     * Filters records.
      *
-     * @param records dense records
-     * @param settled what is settled and not shown, by position; what is kept out is added
-     * @param still entities whose records are not shown
-     * @return how far it came
+     * @param records records with consecutive positions
+     * @param settled the settled records to skip, by position; this method adds the rejected ones
+     * @param still the entities whose records to skip
      */
     public Sifted sift(List<LogRecord> records, Map<Long, Disposition> settled, Set<Long> still) {
         if (childFilter.isAll() && records.stream().noneMatch(FilterRunner::isLeftByRebuild)) {

@@ -10,20 +10,20 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The owner's memory of the gates that it has read or written under its lease: the least recently used are forgotten first.
- * The owner alone writes them, so what is remembered is what is stored. Between steps all cursors of a node together remember what
- * fits into a part of its memory: a thousand of them read some of it again, and do not run out.
+ * An LRU cache of the gates that a partition's owner has read or written under its lease. Only the owner writes them,
+ * so the cache matches the store. Between steps, the caches of a node share an eighth of the heap, so a node with a
+ * thousand cursors rereads gates instead of running out of memory.
  */
 final class GateCache {
 
     private static final int LEAST = 8_192;
 
-    /** What an entry takes, roughly. */
+    /** Approximate size of an entry. */
     private static final int BYTES = 100;
 
     private static final long OF_A_NODE = Runtime.getRuntime().maxMemory() / 8 / BYTES;
 
-    /** Enough for a quiet cursor. */
+    /** Minimum number of entries to retain between steps; enough for a quiet cursor. */
     private static final int FEWEST = 64;
 
     private final int capacity;
@@ -38,15 +38,16 @@ final class GateCache {
     };
 
     /**
-     * Remembers nothing yet.
+     * Creates an empty cache that fits two batches.
      *
-     * @param slab how many entities a slab may have: it MUST fit, since a step reads no gate; and the one before, too
+     * @param slab the maximum number of entities in a batch. They MUST all fit, because building a checkpoint reads no
+     *     gates
      */
     GateCache(int slab) {
         this.capacity = (int) Math.max(LEAST, Math.min(2L * slab, Integer.MAX_VALUE));
     }
 
-    /** Returns where entities stand that are remembered. */
+    /** Returns the cached gates of the given entities. */
     Map<Long, Gate> known(Collection<Long> entities) {
         Map<Long, Gate> known = new LinkedHashMap<>();
         for (Long entity : entities) {
@@ -58,7 +59,7 @@ final class GateCache {
         return known;
     }
 
-    /** Returns where entities stand; those that are not remembered are read, all at once. */
+    /** Returns the gates of the given entities, loading the missing ones in one call. */
     Map<Long, Gate> of(Collection<Long> entities, Function<Collection<Long>, Map<Long, Gate>> read) {
         Map<Long, Gate> known = known(entities);
         List<Long> unknown =
@@ -74,17 +75,17 @@ final class GateCache {
         return known;
     }
 
-    /** Takes in versions that were just written; none of these entities is parked. */
+    /** Caches versions that were just written. None of these entities is parked. */
     void applied(Map<Long, Long> newer) {
         newer.forEach((entity, version) -> gates.put(entity, new Gate(version, false)));
     }
 
-    /** Forgets entities that were parked, or are no longer. */
+    /** Evicts entities that were parked or released. */
     void changed(Collection<Long> entities) {
         entities.forEach(gates::remove);
     }
 
-    /** Keeps no more than this cursor's share until the next step. */
+    /** Trims the cache to this cursor's share of the node's memory. */
     void rest(int cursors) {
         long share = Math.max(FEWEST, OF_A_NODE / Math.max(1, cursors));
         Iterator<Long> oldest = gates.keySet().iterator();

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Calls user code. Whatever it throws, an {@link Error} included, is an answer, and a call that does not return in time is
- * interrupted ({@link CallWatchdog}). Code that ignores the interrupt keeps its thread and the child's partition until it returns,
- * since nobody can know what it still writes; everything else goes on.
+ * Calls a projection. Converts anything that it throws, including an {@link Error}, into a result, and interrupts a
+ * call that exceeds the timeout ({@link CallWatchdog}). A call that ignores the interrupt keeps its thread and its
+ * partition until it returns, because it may still be writing. Other partitions continue.
  */
 public final class ProjectionInvoker {
 
@@ -22,14 +22,7 @@ public final class ProjectionInvoker {
     private final HangListener cursorReporter;
     private final int incarnation;
 
-    /**
-     * Makes the handler of a child's partition.
-     *
-     * @param platform the timer
-     * @param timeout how long a call may take
-     * @param cursorReporter hears of a call that does not end
-     * @param incarnation which life of the database delivers
-     */
+    /** Creates the invoker of a partition. Delivered events carry the given database incarnation. */
     public ProjectionInvoker(Platform platform, Duration timeout, HangListener cursorReporter, int incarnation) {
         this.platform = platform;
         this.timeout = timeout;
@@ -37,29 +30,28 @@ public final class ProjectionInvoker {
         this.incarnation = incarnation;
     }
 
-    /** A projection's method. */
+    /** The {@code apply} method of a projection. */
     @FunctionalInterface
     interface Call {
 
         /**
-         * Applies events.
+         * Applies one or more events.
          *
-         * @param events the events, at least one
-         * @return the outcomes of the first so many
-         * @throws Exception if all of it failed
+         * @return the outcomes of a prefix of the events
+         * @throws Exception if the call failed as a whole
          */
         List<Outcome> apply(List<Event> events) throws Exception;
     }
 
-    /** Calls, on this thread. */
+    /** Calls the projection on the current thread. */
     DeliveryResult call(List<Event> events, Call projection) {
         return call(events, projection, () -> CallWatchdog.FOREVER);
     }
 
     /**
-     * Calls, on this thread.
+     * Calls the projection on the current thread.
      *
-     * @param patience how much longer whatever the call holds will bear that it does nothing with it; asked on other threads
+     * @param patience supplies how much longer the call's transaction may stay idle; invoked from other threads
      */
     DeliveryResult call(List<Event> events, Call projection, Supplier<Duration> patience) {
         try (CallWatchdog callWatchdog = new CallWatchdog(platform, timeout, patience, cursorReporter)) {
@@ -81,7 +73,7 @@ public final class ProjectionInvoker {
                 : events.stream().map(event -> event.in(incarnation)).toList();
     }
 
-    /** Watches over other calls that this thread makes. */
+    /** Returns a watchdog for other calls to user code on the current thread. */
     public CallWatchdog callWatchdog() {
         return new CallWatchdog(platform, timeout, () -> CallWatchdog.FOREVER, cursorReporter);
     }

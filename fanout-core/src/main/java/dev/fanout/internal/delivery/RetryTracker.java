@@ -19,10 +19,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The entities of a child's partition whose event keeps failing, and how long each is left alone. Tells a broken event from
- * a broken store: an event is at fault if it failed again although others of the child succeeded since it first did.
+ * Tracks the failing entities of a partition and their retry backoff. Distinguishes a poison event from an outage: an
+ * event is at fault if it fails again although other events of the child have succeeded since its first failure.
  *
- * <p>States of an entity: flowing → held (tried again after pauses that grow) → flowing, or parked.
+ * <p>A failing entity is retried after growing pauses until it succeeds or is parked.
  */
 public final class RetryTracker {
 
@@ -31,7 +31,10 @@ public final class RetryTracker {
     private final Backoff backoff;
     private final Map<Long, Failing> failing = new HashMap<>();
 
-    /** MUST NOT keep the record: in an outage ever more entities are held, and their payloads would outgrow the {@link MemoryBudget}. */
+    /**
+     * The retry state of an entity. MUST NOT reference the record: in an outage ever more entities fail, and their
+     * payloads would exceed the {@link MemoryBudget}.
+     */
     private static final class Failing {
         private final long since;
         private final long alarm;
@@ -50,11 +53,11 @@ public final class RetryTracker {
     }
 
     /**
-     * An entity that is to be set aside.
+     * An entity to park.
      *
      * @param record the event that failed
-     * @param attempts how often it was tried
-     * @param refusal what was said of it last
+     * @param attempts the number of attempts
+     * @param refusal the last outcome
      */
     public record Poison(LogRecord record, int attempts, Outcome refusal) {
 
@@ -63,20 +66,14 @@ public final class RetryTracker {
         }
     }
 
-    /**
-     * Holds nothing.
-     *
-     * @param childHealth what the child did lately, in all its partitions here
-     * @param settings the numbers
-     * @param backoff how pauses grow
-     */
+    /** Creates an empty tracker. */
     public RetryTracker(ChildHealth childHealth, Settings settings, Backoff backoff) {
         this.childHealth = childHealth;
         this.settings = settings;
         this.backoff = backoff;
     }
 
-    /** The entities that are left alone now. */
+    /** Returns the entities whose backoff has not expired. */
     public Set<Long> waiting(long now) {
         return failing.entrySet().stream()
                 .filter(one -> one.getValue().retryAt - now > 0)
@@ -84,14 +81,14 @@ public final class RetryTracker {
                 .collect(Collectors.toSet());
     }
 
-    /** All of them, whether or not it is time for another attempt. */
+    /** Returns all failing entities, whether or not a retry is due. */
     public Set<Long> entities() {
         return failing.keySet();
     }
 
     /**
-     * Notes how far the cursor has come: an event that was settled without being delivered, since its filter has changed its mind, or
-     * that is gone, holds up its entity no more, and tells nothing of the others.
+     * Drops the entities whose failed event is behind the cursor or settled. Such an event has expired, or the filter
+     * now rejects it, so it is no evidence that the target is up.
      */
     public void passed(long position, Map<Long, Disposition> settled) {
         failing.entrySet().stream()
@@ -101,9 +98,9 @@ public final class RetryTracker {
                 .forEach(this::drop);
     }
 
-    /** Notes that an event failed, and returns how often it has. */
+    /** Records a failure, and returns the number of attempts so far. */
     public int failed(LogRecord record, Outcome refusal, long now) {
-        // of a child that wants the latest only, another event may be the one that fails
+        // For a latest-only child, the failing event may change between attempts.
         Failing known =
                 failing.computeIfAbsent(record.entityNo(), first -> new Failing(now, childHealth.alarm(), refusal));
         known.position = record.position();
@@ -116,18 +113,18 @@ public final class RetryTracker {
         return known.attempts;
     }
 
-    /** To be noted before a call, for {@link #succeeded}. */
+    /** Returns the value to read before a call and pass to {@link #succeeded}. */
     public long alarms() {
         return childHealth.alarms();
     }
 
-    /** Notes that an event of an entity succeeded, in a call that began after so many {@link #alarms()}. */
+    /** Records that an entity succeeded, in a call that began when {@link #alarms()} was {@code alarmsBefore}. */
     public void succeeded(long entity, long alarmsBefore) {
         childHealth.succeeded(alarmsBefore);
         failing.remove(entity);
     }
 
-    /** Holds an entity no more, though nothing of it succeeded. */
+    /** Stops tracking an entity without recording a success. */
     public void drop(long entity) {
         if (failing.remove(entity) != null) {
             childHealth.dropped(entity);
@@ -135,13 +132,11 @@ public final class RetryTracker {
     }
 
     /**
-     * Takes out the entities that failed just now and for which another attempt is not worth while.
+     * Removes and returns the entities that failed in this step and should be parked.
      *
-     * @param plan what was attempted
-     * @param since when the attempts began
-     * @param now the time
-     * @param alone whether nothing else was there to be delivered, so that nothing else could succeed
-     * @param cramped whether nothing else may be delivered before one of them is out of the way
+     * @param since the start of the step, in monotonic nanoseconds
+     * @param alone whether there was nothing else to deliver, so that nothing else could succeed
+     * @param cramped whether nothing else can be delivered until one of them is parked
      */
     public List<Poison> takePoison(SlabPlan plan, long since, long now, boolean alone, boolean cramped) {
         List<Poison> poison = new ArrayList<>();
@@ -168,7 +163,7 @@ public final class RetryTracker {
                         && failing.values().stream().noneMatch(one -> OutageSigns.in(one.refusal)));
     }
 
-    /** Takes out one entity, if another attempt is not worth while. */
+    /** Removes an entity if it should be parked, and returns whether it did. */
     public boolean takeIfPoison(long entity, long now, boolean alone) {
         Failing one = failing.get(entity);
         return one != null && isPoison(one, now, alone, false) && failing.remove(entity, one);
@@ -186,8 +181,8 @@ public final class RetryTracker {
     }
 
     /**
-     * How long until the first of those that wait is to be tried again. MUST leave out those whose time has come: where that of
-     * one is beyond the slab, nobody can try it, and a cursor that went on at once would turn in circles.
+     * Returns the time until the next backoff expires. MUST ignore expired backoffs: if such an entity lies beyond the
+     * batch it cannot be retried, and the cursor would spin.
      */
     public Optional<Duration> next(long now) {
         return failing.values().stream()
@@ -197,18 +192,18 @@ public final class RetryTracker {
                 .map(Duration::ofNanos);
     }
 
-    /** Whether what the child drives may be what is broken, and not the events. */
+    /** Returns whether the failures may be an outage of the target. */
     public boolean isSuspect() {
         return childHealth.isSuspect();
     }
 
-    /** When the next step is worth while where nothing can be done but to try one of them again, or what is not there yet. */
+    /** Schedules the next step of a blocked cursor: at the next retry, or after {@code others} if that is sooner. */
     public NextStep rest(Optional<Duration> others, long now) {
         NextStep retry = next(now).map(NextStep::after).orElse(NextStep.NOW);
         return others.map(NextStep::after).orElse(retry).orSooner(retry);
     }
 
-    /** How often the most stubborn one has been tried. */
+    /** Returns the highest attempt count of any failing entity. */
     int attempts() {
         return failing.values().stream().mapToInt(one -> one.attempts).max().orElse(0);
     }

@@ -18,15 +18,15 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * What is to be done with a slab, and what has become of each of its records so far.
+ * Decides which records of a batch to deliver, and tracks the disposition of each.
  *
- * <p>The gate is here: a record whose version is not above what has been applied of its entity is not delivered, and one
- * whose entity is parked queues up behind the parked ones. The cursor may stand behind the last record that is settled, with
- * none before it that is not; what is settled further on is remembered by its gate.
+ * <p>This class applies the gate. A record whose version is not above its entity's last applied version is not
+ * delivered, and a record of a parked entity is parked too. The cursor may advance over the settled prefix of the
+ * batch. Gates prevent the redelivery of records that are settled beyond it.
  */
 public final class SlabPlan {
 
-    /** A record that is to be delivered, with its place in the slab. */
+    /** A record to deliver, with its index in the plan. */
     public record Due(int index, LogRecord record) {
 
         public Event event() {
@@ -46,15 +46,7 @@ public final class SlabPlan {
     private Disposition[] fates = {};
     private Disposition[] written = {};
 
-    /**
-     * Plans a slab.
-     *
-     * @param records dense records
-     * @param settled what has become of them before the cursor could pass them, by position
-     * @param gates where the entities stand; those of records that did not pass the filter need not be there
-     * @param held which records are not to be tried now
-     * @param latestOnly whether an event that a newer one of the slab supersedes need not be delivered
-     */
+    /** Plans a batch without lookahead. */
     public SlabPlan(
             List<LogRecord> records,
             Map<Long, Disposition> settled,
@@ -65,14 +57,14 @@ public final class SlabPlan {
     }
 
     /**
-     * Plans a slab, and what overtakes it.
+     * Plans a batch and the records to deliver ahead of the cursor.
      *
-     * @param records the slab's records, and behind them others from further on
-     * @param slab how many of the first are the slab's: they are dense
-     * @param settled what has become of them before the cursor could pass them, by position
-     * @param gates where the entities stand; those of records that did not pass the filter need not be there
-     * @param held which records are not to be tried now
-     * @param latestOnly whether an event that a newer one of the slab supersedes need not be delivered
+     * @param records the batch, followed by records from later in the log
+     * @param slab how many leading records form the batch; their positions are consecutive
+     * @param settled the records already settled ahead of the cursor, by position
+     * @param gates the gates by entity; may omit those of filtered records
+     * @param held selects the records to defer
+     * @param latestOnly whether to skip an event that a newer one in the batch supersedes
      */
     public SlabPlan(
             List<LogRecord> records,
@@ -90,12 +82,12 @@ public final class SlabPlan {
     }
 
     /**
-     * Plans more that overtakes the slab. None of it is superseded, nor supersedes what is planned already.
+     * Adds records to deliver ahead of the cursor. They neither supersede nor are superseded.
      *
-     * @param more records from behind all others
-     * @param settled what has become of them already, by position
-     * @param gates where their entities stand; those of records that did not pass the filter need not be there
-     * @param held which records are not to be tried now
+     * @param more records positioned after all planned ones
+     * @param settled the records already settled, by position
+     * @param gates the gates by entity; may omit those of filtered records
+     * @param held selects the records to defer
      */
     public void add(
             List<LogRecord> more, Map<Long, Disposition> settled, Map<Long, Gate> gates, Predicate<LogRecord> held) {
@@ -125,7 +117,7 @@ public final class SlabPlan {
         }
     }
 
-    /** An event is as good as delivered once a newer one of its entity is. */
+    /** Keeps only the newest due event of each entity. The older ones are settled with it. */
     private void supersede() {
         Map<Long, Integer> newer = new HashMap<>();
         for (int n = due.size() - 1; n >= 0; n--) {
@@ -138,7 +130,7 @@ public final class SlabPlan {
         }
     }
 
-    /** Where the slab begins: behind the cursor, if records before it are gone. */
+    /** Returns the first position of the batch, which is beyond the cursor if earlier records have expired. */
     public long first() {
         return records.get(0).position();
     }
@@ -147,17 +139,17 @@ public final class SlabPlan {
         return records.stream().filter(one -> one.position() == position).findFirst();
     }
 
-    /** What is to be delivered, in log order. */
+    /** Returns the records to deliver, in log order. */
     public List<Due> due() {
         return due;
     }
 
-    /** What of it is not settled, in log order. */
+    /** Returns the due records that are not yet settled, in log order. */
     public List<Due> left() {
         return due.stream().filter(one -> !isSettled(one)).toList();
     }
 
-    /** The same by entity, in the order of their first events. */
+    /** Groups records by entity, in the order of each entity's first event. */
     public static Collection<List<Due>> byEntity(Collection<Due> some) {
         Map<Long, List<Due>> entities = new LinkedHashMap<>();
         some.forEach(one ->
@@ -165,12 +157,11 @@ public final class SlabPlan {
         return entities.values();
     }
 
-    /** Whether all of them are of the same entity. */
     public static boolean isOneEntity(List<Due> some) {
         return some.stream().allMatch(one -> one.entityNo() == some.get(0).entityNo());
     }
 
-    /** Takes in what the projection said of events that it was handed in this order, up to the first that it refused. */
+    /** Settles delivered events with their outcomes, up to the first that is not acknowledged. */
     public void settle(List<Due> handed, List<Outcome> outcomes) {
         for (int n = 0; n < Math.min(handed.size(), outcomes.size()); n++) {
             Outcome outcome = outcomes.get(n);
@@ -186,7 +177,7 @@ public final class SlabPlan {
         superseded.getOrDefault(index, List.of()).forEach(older -> fates[older] = Disposition.GATED);
     }
 
-    /** Takes it back: the transaction that did it was rolled back. */
+    /** Reverts the settlement of events whose transaction was rolled back. */
     void unsettle(List<Due> handed) {
         for (Due one : handed) {
             fates[one.index()] = Disposition.PENDING;
@@ -194,7 +185,7 @@ public final class SlabPlan {
         }
     }
 
-    /** Sets aside all that is not settled of an entity. */
+    /** Marks all unsettled records of an entity as parked. */
     public void park(long entity) {
         for (int i = 0; i < fates.length; i++) {
             if (fates[i] == Disposition.PENDING && records.get(i).entityNo() == entity) {
@@ -207,12 +198,11 @@ public final class SlabPlan {
         return fates[one.index()] != Disposition.PENDING;
     }
 
-    /** What has become of the nth record. */
     public Disposition disposition(int n) {
         return fates[n];
     }
 
-    /** How many records from the first are settled, with none between that is not. */
+    /** Returns the length of the batch's settled prefix. */
     public int settledFromStart() {
         int settled = 0;
         while (settled < slab && fates[settled] != Disposition.PENDING) {
@@ -221,7 +211,9 @@ public final class SlabPlan {
         return settled;
     }
 
-    /** Where the cursor may stand: behind what is settled from the start, and behind a hole before it in any case. */
+    /**
+     * Returns the position that the cursor may advance to: past the settled prefix, and past any gap before the batch.
+     */
     public long to() {
         int settled = settledFromStart();
         return settled == 0
@@ -229,7 +221,7 @@ public final class SlabPlan {
                 : records.get(settled - 1).position() + 1;
     }
 
-    /** What became of the records from a position up to {@link #to()}. */
+    /** Counts the dispositions from a position up to {@link #to()}. Missing positions count as lost. */
     public Counts counts(long since) {
         Counts counts = Counts.NONE;
         int settled = settledFromStart();
@@ -241,7 +233,7 @@ public final class SlabPlan {
         return counts.plus(new Counts(0, 0, 0, 0, 0, 0, to() - since - counts.sum()));
     }
 
-    /** The highest versions acknowledged and not written yet, by entity. */
+    /** Returns the highest acknowledged version of each entity that is not yet checkpointed. */
     public Map<Long, Long> gates() {
         Map<Long, Long> newer = new HashMap<>();
         for (int i = 0; i < fates.length; i++) {
@@ -252,7 +244,7 @@ public final class SlabPlan {
         return newer;
     }
 
-    /** The records set aside and not written yet. */
+    /** Returns the parked records that are not yet checkpointed. */
     public List<Aside> aside() {
         List<Aside> aside = new ArrayList<>();
         for (int i = 0; i < fates.length; i++) {
@@ -263,7 +255,7 @@ public final class SlabPlan {
         return aside;
     }
 
-    /** The records acknowledged and not written yet. */
+    /** Returns the acknowledged records that are not yet checkpointed. */
     public List<LogRecord> acknowledged() {
         List<LogRecord> acknowledged = new ArrayList<>();
         for (int i = 0; i < fates.length; i++) {
@@ -275,9 +267,9 @@ public final class SlabPlan {
     }
 
     /**
-     * The last record that is settled and not written yet, or that the cursor passes. MUST be one of those too of which nothing
-     * is written but that it was passed, filtered ones for example: a crash may have undone their publication, and other records
-     * take their positions.
+     * Returns the last record that is newly settled or that the cursor passes, for the store to verify. MUST include
+     * records that the cursor only passes, such as filtered ones: a crash may have undone their publication, and other
+     * records then take their positions.
      */
     public Optional<LogRecord> last() {
         int passed = settledFromStart();
@@ -289,17 +281,17 @@ public final class SlabPlan {
         return Optional.empty();
     }
 
-    /** Returns whether a step would write anything: the cursor moves, or something is settled ahead of it. */
+    /** Returns whether a checkpoint is needed: the cursor moves, or a record is newly settled ahead of it. */
     public boolean hasNews(long position) {
         return to() > position || !Arrays.equals(fates, written);
     }
 
-    /** Tells that all of it is written. */
+    /** Marks all current dispositions as checkpointed. */
     public void wrote() {
         System.arraycopy(fates, 0, written, 0, fates.length);
     }
 
-    /** What is settled ahead of where the cursor may stand, by position. */
+    /** Returns the records settled beyond {@link #to()}, by position. */
     public Map<Long, Disposition> ahead() {
         long to = to();
         Map<Long, Disposition> ahead = new HashMap<>();

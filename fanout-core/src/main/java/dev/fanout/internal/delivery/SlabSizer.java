@@ -5,17 +5,21 @@ import dev.fanout.internal.log.MemoryBudget;
 import java.time.Duration;
 
 /**
- * How much a step takes, so that it lasts about a second whatever the projection's speed: a close, a lost lease or a hanging
- * call is then noticed in time, and what a crash repeats stays small. Less for a while after a slab that could not be read.
+ * Adapts the batch size so that a step lasts about a second, whatever the projection's speed. The worker then notices
+ * shutdown, a lost lease or a hanging call promptly, and a crash repeats little. The size drops temporarily after a
+ * batch that could not be read.
  *
- * <p>What a step takes whatever its size, such as the refresh of an index or a commit on a busy disk, is not counted: taking less would
- * not shorten it, and at last each record would pay for it alone. Two steps of different size tell how much that is.
+ * <p>The fixed cost of a step, such as an index refresh or a commit on a busy disk, is excluded: smaller batches would
+ * not reduce it, and eventually every record would pay it alone. It is estimated from two steps of different sizes.
  */
 public final class SlabSizer {
 
     private static final long GOAL = Duration.ofSeconds(1).toNanos();
 
-    /** Within that, two records are tried: one alone would never tell whether it is the record that takes so long. */
+    /**
+     * Up to this duration a batch keeps two records, because one record cannot separate fixed cost from per-record
+     * cost.
+     */
     private static final long BEARABLE = 5 * GOAL;
 
     private final MemoryBudget memoryBudget;
@@ -25,12 +29,7 @@ public final class SlabSizer {
     private long lastNanos;
     private long fixed;
 
-    /**
-     * Knows nothing of the projection yet.
-     *
-     * @param memoryBudget how much a step takes at most
-     * @param first how many records the first step takes
-     */
+    /** Creates a sizer whose first batch has at most {@code first} records. */
     public SlabSizer(MemoryBudget memoryBudget, int first) {
         this.memoryBudget = memoryBudget;
         this.records = Math.min(first, memoryBudget.slabRecords());
@@ -45,7 +44,7 @@ public final class SlabSizer {
         return Math.min(bytes, memoryBudget.slabBytes());
     }
 
-    /** Notes how long a step took that took {@code count} records. */
+    /** Records the duration of a step with {@code count} records. */
     public void took(int count, long nanos) {
         int mostRecords = memoryBudget.slabRecords();
         bytes = (int) Math.min(2L * bytes, memoryBudget.slabBytes());
@@ -60,11 +59,13 @@ public final class SlabSizer {
         }
     }
 
-    /** Draws a line through this step and the one before: what it says of a step without records is never more than either took. */
+    /**
+     * Estimates the fixed cost by a linear fit through this step and the previous one, capped at the shorter duration.
+     */
     private void compare(int count, long nanos) {
         fixed = Math.min(fixed, nanos);
         if (count != lastCount && 2 * Math.abs(count - lastCount) < lastCount) {
-            // of two that are alike, chance says more than size: wait for one that is not
+            // The sizes are too similar: noise would dominate the fit.
             return;
         }
         if (lastCount > 0 && count != lastCount) {
@@ -79,7 +80,7 @@ public final class SlabSizer {
         return records() == 1;
     }
 
-    /** By an eighth, since each try may cost the server a second. */
+    /** Shrinks the batch to an eighth. The factor is large because each failed read may cost the server a second. */
     public void slower() {
         records = Math.max(records() / 8, 1);
         bytes = Math.max(bytes() / 8, 1);

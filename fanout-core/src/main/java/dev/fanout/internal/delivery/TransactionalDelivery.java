@@ -15,15 +15,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers within the transaction that writes the step: all of the events, or none.
+ * Delivers events atomically, in the transaction that writes the checkpoint.
  *
- * <p>What was applied may show to be bad only when the projection has returned: a deferred constraint fails at the commit, and a
- * transaction that was failed, made read-only or ended takes no step. That is an answer like any other, of all the events that
- * were handed over: the round then tries entity by entity, and this, event by event. But the same is seen where the step itself
- * can't be written, whatever the events. So a step without any is written first: where that fails too, nothing is said of the
- * events, and the failure is the worker's.
+ * <p>A failure may surface only after the projection has returned: a deferred constraint fails at commit, or the
+ * projection aborted the transaction, made it read-only or ended it. That counts as a failure of all events in the
+ * call. The caller then retries entity by entity, and this class event by event. A checkpoint that cannot be written at
+ * all has the same symptom, so this class first writes a checkpoint without the events. If that fails too, the failure
+ * belongs to the worker and not to the events.
  *
- * <p>A lost connection says nothing of the events, either, unless the store says that the delivery lost it.
+ * <p>A lost connection is not attributed to the events either, unless the store reports that the delivery caused it.
  *
  * @param <T> the transaction handle of the store
  */
@@ -63,7 +63,7 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
         return spoilt == null ? attempt.handed : List.of(new Handed(events, DeliveryResult.failed(spoilt)));
     }
 
-    /** So that the event that is at fault is the one that is blamed. */
+    /** Delivers events singly, to find the one that fails. */
     private List<Handed> oneByOne(SlabPlan plan, List<Due> events, Checkpointer checkpointer, Deadline time)
             throws Exception {
         List<Handed> handed = new ArrayList<>();
@@ -76,7 +76,7 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
         return handed;
     }
 
-    /** Writes a step without the events; if that can't be, they are not what is in its way. */
+    /** Writes a checkpoint without the events. Throws if that fails too, since the events are then not the cause. */
     private void prove(Checkpointer checkpointer, RuntimeException spoilt) {
         try {
             Advance without = checkpointer.next();
@@ -105,7 +105,7 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
             this.checkpointer = checkpointer;
         }
 
-        /** Returns what failed after the projection had returned, if that did. */
+        /** Runs the transaction. Returns the failure that occurred after the projection returned, or null. */
         @Nullable
         RuntimeException run() throws Exception {
             checkpointer.prepare();
@@ -129,7 +129,7 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
             return null;
         }
 
-        /** Whether it was refused without saying which event is at fault. */
+        /** Returns whether the call failed without identifying an event. */
         boolean isWhole() {
             return handed.stream().anyMatch(one -> one.deliveryResult().whole());
         }

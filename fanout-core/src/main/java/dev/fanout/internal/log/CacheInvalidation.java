@@ -4,8 +4,8 @@ package dev.fanout.internal.log;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Reason to think that a cursor, and the memory that it shares with others, may hold more than the store does. Safe for use by
- * many threads.
+ * A pending invalidation of a cursor's state and of the shared {@link LogCache}, which may be ahead of the store.
+ * Thread-safe.
  */
 public final class CacheInvalidation {
 
@@ -26,7 +26,7 @@ public final class CacheInvalidation {
         return asOf.get() != NONE;
     }
 
-    /** Empties the shared memory, unless that was done since there was reason to. */
+    /** Clears the shared cache, unless it was cleared since the invalidation was requested. */
     public void settle() {
         logCache.clearOnce(asOf.getAndSet(NONE));
     }

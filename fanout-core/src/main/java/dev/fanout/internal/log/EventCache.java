@@ -16,15 +16,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The events of items, read once for all instances that got them: an event that a thousand instances want is claimed a
- * thousand times. An event changes only with the {@link #generation()}, which empties the cache. Safe for use by many threads.
+ * Caches the events of queue items, so that an event that a thousand instances claim is read once. An event changes
+ * only with the {@link #generation()}, which empties the cache. Thread-safe.
  */
 public final class EventCache {
 
-    /** What is kept of payloads: some thousand events of the usual size, and a small part of any heap. */
+    /** The capacity: a few thousand typical events, and a small part of any heap. */
     private static final long BYTES = 8L << 20;
 
-    /** What an event weighs besides its payload. */
+    /** Estimated bytes per event, excluding the payload. */
     private static final int OVERHEAD = 512;
 
     private final Claims claims;
@@ -36,7 +36,7 @@ public final class EventCache {
     /** The tenant sequence of an event depends on the stream, so queues do not share entries. */
     private record Entry(String queue, Key key) {}
 
-    /** An event by its entity and version. */
+    /** Identifies an event by entity and version. */
     public record Key(long entityNo, long version) {
 
         public static Key of(Claim claim) {
@@ -49,11 +49,11 @@ public final class EventCache {
     }
 
     /**
-     * The events of items. One that is not there any more is missing.
+     * The result of a lookup.
      *
-     * @param events the events
-     * @param unreadable those that are there, and could not be given out
-     * @param others whether the store gave out any
+     * @param events the events found; those that no longer exist are absent
+     * @param unreadable the events that exist but could not be read
+     * @param others whether the store returned any event
      */
     public record Found(Map<Key, Event> events, Set<Key> unreadable, boolean others) {}
 
@@ -101,7 +101,7 @@ public final class EventCache {
         return new Found(events, unreadable, others);
     }
 
-    /** Events that are too large to be read together are read apart. */
+    /** Reads events, halving the request whenever it is too large. */
     private List<LogRecord> read(List<Claim> items, Set<Key> unreadable) {
         try {
             return claims.events(items);

@@ -18,37 +18,29 @@ import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Supplier;
 
 /**
- * The records that this node has in memory, for all its cursors: what its relay has just published and what one of the
- * cursors has read from the log. A cursor at the tail costs no query, and many at one place cost one.
+ * Caches log records for all cursors of a node: those that the local relay just published, and those that a cursor has
+ * read. A cursor at the tail needs no query, and cursors at the same position share one.
  *
- * <p>All of it together is bounded in bytes (its part of the {@link MemoryBudget}); what was used least recently is dropped first. A
- * cursor that does not find its position here reads the log; nothing depends on a record being here.
+ * <p>The cache is bounded in bytes by its part of the {@link MemoryBudget}, and evicts the least recently used batch
+ * first. On a miss the cursor reads the log, so correctness never depends on a cached record.
  *
- * <p>Of each partition it also knows the end, as of the last time that it heard of growth. MUST take the count of growths
- * before the log is read and keep it with the end that was found: whoever hears of more meanwhile reads again.
+ * <p>The cache also holds the tail of each partition, valid until the next growth notification. A read MUST take the
+ * notification count before it queries the log, and store that count with the tail. A notification that arrives during
+ * the query then causes another read.
  *
- * <p>Safe for use by many threads.
+ * <p>Thread-safe.
  */
 public final class LogCache {
 
-    /** A cursor of this node that may want records from memory. */
+    /** A local cursor that reads through the cache. */
     public interface Reader {
 
-        /**
-         * Returns what it reads.
-         *
-         * @return the partition
-         */
         StreamPartition partition();
 
-        /**
-         * Returns how far it is.
-         *
-         * @return the next position it will examine
-         */
+        /** Returns the next position that the cursor will examine. */
         long position();
 
-        /** Is told that its partition has grown, or may have. */
+        /** Called when the partition may have new records. */
         void grown();
     }
 
@@ -70,7 +62,7 @@ public final class LogCache {
         private long growths;
         private long tail = -1;
         private long tailAsOf = -1;
-        /** Whether somebody has read up to the end since something was published, wherever its cursor stands. */
+        /** Whether a reader, including a lookahead, has reached the tail since the last publication. */
         private boolean awaited;
     }
 
@@ -83,40 +75,25 @@ public final class LogCache {
     private long bytes;
     private long clearings;
 
-    /**
-     * Makes an empty memory.
-     *
-     * @param settings its size
-     */
+    /** Creates an empty cache, sized by the settings. */
     public LogCache(Settings settings) {
         this.slabRecords = settings.slabRecords();
         this.maxBytes = MemoryBudget.shared(settings);
     }
 
-    /**
-     * Adds a reader.
-     *
-     * @param reader who reads
-     */
     public void add(Reader reader) {
         readers.add(reader);
     }
 
-    /**
-     * Removes a reader.
-     *
-     * @param reader who no longer reads
-     */
     public void remove(Reader reader) {
         readers.remove(reader);
     }
 
     /**
-     * Returns whether it is worth while to hand in what is published: somebody has read up to there, or is close enough to reach it
-     * before it is dropped.
+     * Returns whether newly published records are worth caching: a reader has reached the tail, or is within one batch
+     * of it.
      *
-     * @param tails where each partition ends, as far as known
-     * @return whether anybody would read it
+     * @param tails the known tail of each partition
      */
     public boolean isWanted(Map<StreamPartition, Long> tails) {
         for (Reader reader : readers) {
@@ -133,11 +110,10 @@ public final class LogCache {
     }
 
     /**
-     * Takes in what this node's relay published, and tells the readers.
+     * Caches the records that the local relay published, and notifies the readers.
      *
-     * @param at where
-     * @param tail the position behind the last record
-     * @param records the records; empty if only their number is known
+     * @param tail the position after the last record
+     * @param records the records; empty if the relay did not read them back
      */
     public void published(StreamPartition at, long tail, List<LogRecord> records) {
         synchronized (this) {
@@ -152,10 +128,7 @@ public final class LogCache {
     }
 
     /**
-     * Tells the readers that are behind that the log has grown, as seen from afar.
-     *
-     * @param at which partition
-     * @param head the position behind its last record
+     * Notifies the readers before {@code head}, the position after the last record, of a publication by another node.
      */
     public void grown(StreamPartition at, long head) {
         synchronized (this) {
@@ -171,7 +144,7 @@ public final class LogCache {
         }
     }
 
-    /** Tells all readers that the log may have grown. */
+    /** Notifies all readers that the log may have grown. */
     public void allGrown() {
         synchronized (this) {
             readers.forEach(reader -> partition(reader.partition()).growths++);
@@ -180,26 +153,22 @@ public final class LogCache {
     }
 
     /**
-     * Reads records: from memory, or from the log through one reader for all that want the same at the same time.
+     * Reads records from the cache, or else from the log. Concurrent reads of the same position share one query.
      *
-     * @param at of which partition
-     * @param from the first position
-     * @param limit how many at the most
-     * @param log reads them from the log
-     * @return the records from that position on, or from the first kept one behind it; empty at the end
+     * @param log queries the log
+     * @return up to {@code limit} records, starting at {@code from} or at the first retained record after it; empty at
+     *     the tail
      */
     public List<LogRecord> read(StreamPartition at, long from, int limit, Supplier<List<LogRecord>> log) {
         return read(at, from, limit, false, log);
     }
 
     /**
-     * Reads records for a reader that is going to want them, and keeps them; whoever asks for them meanwhile waits for the same
-     * answer. Does nothing where there is no {@link Reader}: a history that is read as a log must be read in order.
+     * Prefetches records into the cache. Concurrent reads of the same position share the query. Does nothing if the
+     * partition has no {@link Reader}, because a history must be read sequentially.
      *
-     * @param at of which partition
-     * @param from the first position
-     * @param log reads them from the log; not asked if the first is here
-     * @return some of them
+     * @param log queries the log; not called if the first record is cached
+     * @return some of the records
      */
     List<LogRecord> readAhead(StreamPartition at, long from, Supplier<List<LogRecord>> log) {
         return readersOf(at) == 0 ? List.of() : read(at, from, 1, true, log);
@@ -221,7 +190,7 @@ public final class LogCache {
         }
     }
 
-    /** Reads from the log what is due, through one reader for all of the same delay, and keeps it for all others. */
+    /** Reads and caches the records that are due. Concurrent readers with the same delay share one query. */
     Log.Slab readDue(StreamPartition at, long from, int limit, Duration delay, Supplier<Log.Slab> log) {
         return reading.read(at, from, limit, delay, growths(at), () -> readLog(at, from, false, log))
                 .orElseGet(log);
@@ -241,7 +210,7 @@ public final class LogCache {
         Log.Slab read = log.get();
         synchronized (this) {
             if (asOf != clearings) {
-                // maybe that is what was to be forgotten
+                // The cache was cleared during the read, so the result may be stale.
                 return read;
             }
             Partition partition = partition(at);
@@ -251,14 +220,14 @@ public final class LogCache {
                     partition.tailAsOf = growths;
                 }
             } else if (ahead || readersOf(at) > 1) {
-                // what only one cursor reads it reads once
+                // A single cursor never reads a record twice, so caching would not help it.
                 keep(at, read.records());
             }
         }
         return read;
     }
 
-    /** How many cursors read here. */
+    /** Returns the number of registered readers. */
     public int cursors() {
         return readers.size();
     }
@@ -267,7 +236,7 @@ public final class LogCache {
         return readers.stream().filter(reader -> reader.partition().equals(at)).count();
     }
 
-    /** Whether nothing is there yet: then whoever asked wants what comes. */
+    /** Returns whether {@code position} is the current tail, and if so notes that a reader is waiting there. */
     private synchronized boolean awaits(StreamPartition at, long position) {
         Partition partition = partition(at);
         boolean tail = partition.tail == position && partition.tailAsOf == partition.growths;
@@ -275,20 +244,16 @@ public final class LogCache {
         return tail;
     }
 
-    /**
-     * Returns how often all was forgotten.
-     *
-     * @return a number for {@link #clearOnce}
-     */
+    /** Returns how often the cache was cleared, for {@link #clearOnce}. */
     synchronized long clearings() {
         return clearings;
     }
 
     /**
-     * Forgets all records, unless that was done since. What gives one cursor reason to doubt gives it to all of them, and if each
-     * forgot what those before it have just read anew, each would read the log for itself.
+     * Clears the cache, unless it was cleared since {@code asOf}. One event invalidates all cursors at once; if each
+     * cleared what the others had just reloaded, each would query the log separately.
      *
-     * @param asOf what {@link #clearings} said when there was reason to
+     * @param asOf the value of {@link #clearings} when the invalidation was requested
      */
     synchronized void clearOnce(long asOf) {
         if (asOf == clearings) {
@@ -296,7 +261,7 @@ public final class LogCache {
         }
     }
 
-    /** Forgets all records. */
+    /** Drops all cached records and tails. */
     public synchronized void clear() {
         clearings++;
         partitions.values().forEach(partition -> {
@@ -307,7 +272,7 @@ public final class LogCache {
         bytes = 0;
     }
 
-    /** The records up to the first hole: only what is dense may stand in one slab. */
+    /** Returns the records before the first gap. A batch must have consecutive positions. */
     public static List<LogRecord> dense(List<LogRecord> records) {
         for (int i = 1; i < records.size(); i++) {
             if (records.get(i).position() != records.get(i - 1).position() + 1) {
@@ -317,7 +282,7 @@ public final class LogCache {
         return records;
     }
 
-    /** What is here from a position on. Joins slabs that follow each other: what is published comes in small ones. */
+    /** Returns the cached records from a position on. Joins adjacent batches, because publications are often small. */
     synchronized List<LogRecord> known(StreamPartition at, long from, int limit) {
         Partition partition = partition(at);
         List<LogRecord> found = new ArrayList<>();
@@ -337,7 +302,7 @@ public final class LogCache {
         return found;
     }
 
-    /** Keeps what is not kept yet. */
+    /** Adds the records that are not yet cached. */
     private void keep(StreamPartition at, List<LogRecord> records) {
         TreeMap<Long, Slab> slabs = partition(at).slabs;
         List<LogRecord> rest = dense(records);

@@ -5,17 +5,18 @@ import dev.fanout.Settings;
 import dev.fanout.spi.LogRecord;
 
 /**
- * Divides {@link Settings#memoryBytes()}: a sixteenth for the records that cursors share ({@link LogCache}), and the rest evenly among
- * the cursors, as the size of their slabs.
+ * Divides {@link Settings#memoryBytes()}: a sixteenth for the shared {@link LogCache}, and the rest evenly among the
+ * cursors, as a limit on their batches.
  *
- * <p>Shares are fixed, and not permits that are taken and given back: a child that hangs would keep its permits, and others would wait
- * for it. They are counted by the cursors that the node may have to run, so that it has room for those of a node that dies.
+ * <p>Shares are fixed instead of being acquired as permits, because a hanging child would keep its permits and block
+ * the others. The divisor is the number of cursors that the node may have to run, so that it has room for those of a
+ * failed node.
  *
- * <p>Safe for use by many threads.
+ * <p>Thread-safe.
  */
 public final class MemoryBudget {
 
-    /** What a record weighs besides its payload, roughly. */
+    /** Estimated bytes per record, excluding the payload. */
     private static final int OVERHEAD = 256;
 
     private static final int SHARED_PART = 16;
@@ -23,41 +24,36 @@ public final class MemoryBudget {
     private final Settings settings;
     private volatile int cursors = 1;
 
-    /**
-     * Makes the budget of a node with one cursor.
-     *
-     * @param settings the numbers
-     */
+    /** Creates a budget for one cursor. */
     public MemoryBudget(Settings settings) {
         this.settings = settings;
     }
 
-    /**
-     * Divides it anew. A slab that is being delivered keeps its size.
-     *
-     * @param count how many cursors the node may have to run
-     */
+    /** Sets the number of cursors that the node may have to run. A batch in flight keeps its size. */
     public void divideAmong(int count) {
         cursors = Math.max(1, count);
     }
 
-    /** {@return how many bytes of payload a slab may hold} */
+    /** Returns the maximum payload bytes of a batch. */
     public int slabBytes() {
         return (int) Math.max(1, Math.min(settings.slabBytes(), share()));
     }
 
-    /** How many records a slab may hold: those without a payload take room, too. */
+    /** Returns the maximum records of a batch. Records without a payload use memory too. */
     public int slabRecords() {
         return (int) Math.max(1, Math.min(settings.slabRecords(), share() / OVERHEAD));
     }
 
-    /** How many of the {@link Settings#slabRecords()} places of a slab a record takes, for those who collect records one by one. */
+    /**
+     * Returns how many of a batch's {@link Settings#slabRecords()} slots a record occupies, for callers that collect
+     * records singly.
+     */
     public int places(LogRecord record) {
         long places = 1 + (weight(record) * settings.slabRecords() - 1) / slabBytes();
         return (int) Math.min(places, settings.slabRecords());
     }
 
-    /** Two slabs fit into what is shared, or none could be read ahead. */
+    /** Returns the bytes per cursor. Two batches must fit into the shared cache, or prefetching could not work. */
     private long share() {
         long shared = shared(settings);
         return Math.min(shared / 2, (settings.memoryBytes() - shared) / cursors);

@@ -17,10 +17,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a cursor's records come from: from this node's memory, which asks the log.
+ * Reads a cursor's records through the node's {@link LogCache}.
  *
- * <p>Only the database's clock knows what is due for a delay child. It is asked once, with the log or for records that are in
- * memory, and then not before the first record that was not due is: nothing behind that one can be.
+ * <p>For a delayed child, only the database clock decides which records are due. The reader consults it once per read,
+ * in the log query or separately for cached records. The result says when the next record is due; no later record can
+ * be due earlier.
  */
 public final class PartitionReader {
 
@@ -46,7 +47,7 @@ public final class PartitionReader {
         this.replayMarker = new ReplayMarker(cursorStores.cursors(), attachment, partition.partition());
     }
 
-    /** Says whether a crash of the server would be told, so that what is in memory can be believed until then. */
+    /** Sets whether a server crash would be reported, so that cached records can be trusted until then. */
     public void trust(boolean told) {
         isTrusted = told;
     }
@@ -55,19 +56,22 @@ public final class PartitionReader {
         return isTrusted;
     }
 
-    /** Whether nothing can be read behind the cursor's slab. */
+    /** Returns whether the source must be read sequentially, which rules out lookahead. */
     public boolean isPaged() {
         return isPaged;
     }
 
-    /** Reads at most {@code limit} records and so many bytes from a position on, up to the first hole behind the first of them. */
+    /** Reads consecutive records from a position on, at most {@code limit} records and {@code bytes} bytes. */
     public Log.Slab read(long position, int limit, int bytes) {
         Log.Slab slab = marked(shared(position, limit, bytes));
         lastOfSlab = isTrusted ? null : last(slab);
         return slab;
     }
 
-    /** Reads on behind what was read. Nothing where a record is missing: only the cursor counts what is gone, when it comes there. */
+    /**
+     * Reads beyond the batch. Returns nothing if the record at {@code position} has expired, because only the cursor
+     * counts lost records.
+     */
     public Log.Slab readOn(long position, int limit, int bytes) {
         Log.Slab next = marked(isTrusted ? shared(position, limit, bytes) : confirmed(position, limit, bytes));
         boolean isGone = !next.records().isEmpty() && next.records().get(0).position() > position;
@@ -79,8 +83,8 @@ public final class PartitionReader {
     }
 
     /**
-     * MUST find what was seen before still there: after a crash that nobody told of, other events may have those positions, and later
-     * ones of their entities would overtake them.
+     * Reads from the log. MUST verify that the records read earlier are still there: after an unreported crash, other
+     * events may hold those positions, and later events of their entities would be delivered before them.
      */
     private Log.Slab confirmed(long position, int limit, int bytes) {
         Log.Slab next = stored(position, limit, bytes);
@@ -112,7 +116,7 @@ public final class PartitionReader {
                 : slab.records().get(slab.records().size() - 1);
     }
 
-    /** Forgets what it has seen. */
+    /** Resets the furthest record that the lookahead has read. */
     public void forget() {
         furthest = null;
     }
@@ -126,13 +130,13 @@ public final class PartitionReader {
         return new Log.Slab(within(bytes, records), Optional.empty());
     }
 
-    /** Memory joins what it has, whatever it weighs. The first record comes in any case, as it does from the log. */
+    /** Applies the byte limit, which the cache ignores. Always keeps the first record, as the log does. */
     private static List<LogRecord> within(int bytes, List<LogRecord> records) {
         long sum = 0;
         for (int i = 0; i < records.size(); i++) {
             sum += records.get(i).size();
             if (sum > bytes && i > 0) {
-                // a view would keep the others alive
+                // Copy, because a sublist would keep the other records reachable.
                 return List.copyOf(records.subList(0, i));
             }
         }
@@ -148,7 +152,7 @@ public final class PartitionReader {
         List<LogRecord> due = known.stream()
                 .takeWhile(one -> !one.committedAt().isAfter(published))
                 .toList();
-        // MUST be held against the log: what a crash undid was published again later, and is not due yet
+        // MUST verify against the log: a record that a crash undid was published again later, and is not due yet.
         if (!due.isEmpty() && !isStored(due.get(due.size() - 1))) {
             return stored(position, limit, bytes);
         }
@@ -164,7 +168,10 @@ public final class PartitionReader {
         return log.read(partition, position, limit, bytes, delay);
     }
 
-    /** Has records read into this node's memory, on another thread. If that fails, so will whoever wants them, and say so. */
+    /**
+     * Prefetches records into the cache on another thread. Ignores a failure, which the next regular read will hit and
+     * report.
+     */
     public void ahead(long position, int limit, int bytes, Platform platform) {
         if (delay.isZero()) {
             CompletableFuture<List<LogRecord>> unused = AsyncCalls.begin(

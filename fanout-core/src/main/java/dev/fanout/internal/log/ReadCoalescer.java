@@ -11,27 +11,24 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/** Has all that want the same records of the log at the same time wait for one answer. Safe for use by many threads. */
+/** Lets concurrent reads of the same log position share one query. Thread-safe. */
 final class ReadCoalescer {
 
     private final Map<Place, Reading> reading = new ConcurrentHashMap<>();
 
     private record Place(StreamPartition partition, long position, Duration delay) {}
 
-    /** A read that is on its way, and how often its partition had grown when it began. */
+    /** A read in flight, with the partition's growth count at its start. */
     private record Reading(long growths, CompletableFuture<Log.Slab> answer) {}
 
     /**
-     * Reads, or waits for who does.
+     * Queries the log, or waits for an equal query in flight.
      *
-     * @param at of which partition
-     * @param from the first position
-     * @param limit how many of another's records at the most
-     * @param delay how old they must be
-     * @param growths how often the partition has grown
-     * @param log reads from the log
-     * @return the records; empty if another's answer has none, and is from before the last growth: nobody tells of that again, so whoever
-     *     heard of it MUST ask once more
+     * @param limit the maximum number of records to take from a shared result
+     * @param delay the minimum age of the records
+     * @param growths the partition's current growth count
+     * @return the records; empty if the shared query found none and began before the last growth. That notification is
+     *     not repeated, so the caller MUST read again
      */
     Optional<Log.Slab> read(
             StreamPartition at, long from, int limit, Duration delay, long growths, Supplier<Log.Slab> log) {
@@ -51,7 +48,7 @@ final class ReadCoalescer {
                         : new Log.Slab(joined.records().subList(0, limit), Optional.empty()));
     }
 
-    /** It is over before the others hear of it, so that whoever is not content begins another. */
+    /** Runs the query. Unregisters it before waking the waiters, so that a waiter that retries starts a new one. */
     private Log.Slab read(Place place, Reading mine, Supplier<Log.Slab> log) {
         try {
             Log.Slab records = log.get();

@@ -8,10 +8,10 @@ import dev.fanout.spi.LogRecord;
 import java.util.List;
 
 /**
- * Knows a replay in the log. A cursor that takes over from one of before, since the child's store is made again, begins where that one
- * stood; but others may have passed an entity that was held there, and tenants a backlog. The gates of before know them.
+ * Marks log records as replayed. When a child's store is rebuilt, the new cursor starts at its predecessor's position.
+ * The predecessor may have delivered records beyond that position through lookahead, and its gates identify them.
  *
- * <p>Most cursors have nobody before them. They ask once, and so does one that is past it all.
+ * <p>Most cursors have no predecessor and query only once, as does a cursor that has passed all such records.
  */
 final class ReplayMarker {
 
@@ -26,7 +26,7 @@ final class ReplayMarker {
         this.partition = partition;
     }
 
-    /** Marks those of some records in log order that the child had been delivered before its store was made again. */
+    /** Marks the records that the child received before its store was rebuilt. The input is in log order. */
     List<LogRecord> mark(List<LogRecord> records) {
         if (records.isEmpty() || records.get(0).position() >= until) {
             return records;

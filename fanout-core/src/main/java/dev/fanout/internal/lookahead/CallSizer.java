@@ -4,20 +4,20 @@ package dev.fanout.internal.lookahead;
 import java.time.Duration;
 
 /**
- * How many events a child is handed at once where others may come meanwhile: as many as take no more than twice as long as one by
- * itself. So one that takes its time for each event gets them one by one, and one that takes it for each call (a bulk request, a
- * transaction) gets so many that at least half of the time is spent on events.
+ * Chooses the number of events per call within a {@link TimeSlice}: as many as take at most twice as long as a single
+ * event. A child whose cost is per event receives events singly. A child whose cost is per call (a bulk request, a
+ * transaction) receives enough to amortize that cost.
  *
- * <p>It learns that from the calls, of which any may happen to take long. So what one event takes is never thought to be more than twice
- * what it was, and MUST be tried again and again where many are handed over, as must two where single ones are: else one such call would
- * decide on all that follow.
+ * <p>The estimate comes from measured calls, and any call can be an outlier. The estimated cost of a single event
+ * therefore at most doubles per measurement. The sizer also MUST keep probing, with one event when calls are large and
+ * with two when they are single; otherwise one outlier would determine all later sizes.
  */
 public final class CallSizer {
 
-    /** Nobody notices whether a call takes less than that. */
+    /** A call shorter than this causes no noticeable delay. */
     private static final long SHORT = Duration.ofNanos(100_000).toNanos();
 
-    /** After so many calls without a single event one gets no more. */
+    /** After this many calls with several events, the next call probes with one. */
     private static final int FORGETTING = 16;
 
     private int size = 1;
@@ -29,12 +29,12 @@ public final class CallSizer {
         return calls < FORGETTING ? size : 1;
     }
 
-    /** How many nanoseconds a call takes with a single event. */
+    /** Returns the estimated nanoseconds of a call with one event. */
     long alone() {
         return alone;
     }
 
-    /** Notes how long a call took that was handed {@code count} events. */
+    /** Records the duration of a call with {@code count} events. */
     void took(int count, long nanos) {
         calls = count == 1 ? 0 : calls + 1;
         if (count == 1 || 2 * count <= size) {

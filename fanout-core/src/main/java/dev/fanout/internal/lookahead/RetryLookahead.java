@@ -17,27 +17,27 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Looks past a slab in which every event that is left belongs to a held entity, for events of others: they need not wait for its
- * verdict, and only they can tell whether one event is broken or all is. They are settled ahead of the cursor, as others of the slab
- * are. Who fails there is held, too, and comes again when its time has come.
+ * Finds events of other entities beyond a batch whose remaining events all belong to entities in retry backoff. Those
+ * events need not wait, and only their results can distinguish a poison event from an outage. They are settled ahead of
+ * the cursor. An entity that fails there also enters backoff, and is selected again when its retry is due.
  *
- * <p>Invariant: of the records between the cursor and {@code seen}, each is settled or belongs to an entity that was {@code passed},
- * there or before.
+ * <p>Invariant: each record between the cursor and {@code seen} is settled, or its entity is in {@code passed} with
+ * that position or an earlier one.
  */
 public final class RetryLookahead {
 
-    /** With more entities held than that, what the child drives is likely down: others are tried, but not all of them. */
+    /** With more failing entities than this the target is probably down, so only a few new entities are probed. */
     private static final int MANY_HELD = 100;
 
     private static final int FEW = 8;
 
-    /** So many slabs are read in a step that finds nobody: the next goes on there. */
+    /** The maximum number of batches to scan in one step. The next step resumes the scan. */
     private static final int SLABS_AT_ONCE = 16;
 
     private final PartitionReader partitionReader;
     private final Settings settings;
     private final MemoryBudget memoryBudget;
-    /** Where the first record is that was passed of an entity. */
+    /** The position of the first skipped record of each entity. */
     private final Map<Long, Long> passed = new HashMap<>();
 
     private long seen;
@@ -49,7 +49,7 @@ public final class RetryLookahead {
         this.memoryBudget = memoryBudget;
     }
 
-    /** Whether only held entities have anything left among some records. */
+    /** Returns whether all unsettled records belong to failing entities. */
     public static boolean isNeeded(List<LogRecord> records, Set<Long> held, Map<Long, Disposition> settled) {
         return !held.isEmpty()
                 && !records.isEmpty()
@@ -57,20 +57,20 @@ public final class RetryLookahead {
                         .allMatch(one -> held.contains(one.entityNo()) || settled.containsKey(one.position()));
     }
 
-    /** Whether as much is settled ahead of the cursor as may be. */
+    /** Returns whether the limit of records settled ahead of the cursor is reached. */
     public boolean isFull(Map<Long, Disposition> settled) {
         return settled.size() >= TenantLookahead.SLABS_AHEAD * settings.slabRecords();
     }
 
     /**
-     * Returns the next events of others: of some that are held and whose time has come, and always of some that never failed.
+     * Returns the next deliverable events beyond the batch, in log order. Entities whose retry is due and entities that
+     * have not failed have separate quotas, so retries cannot starve the latter.
      *
-     * @param slab what is before the cursor
-     * @param held the entities that are held
-     * @param waiting those of them whose time has not come
-     * @param settled what is settled ahead of the cursor, by position
-     * @param most how many {@linkplain MemoryBudget#places places} either may take
-     * @return records in log order
+     * @param slab the batch at the cursor
+     * @param held the failing entities
+     * @param waiting those whose backoff has not expired
+     * @param settled the records settled ahead of the cursor, by position
+     * @param most each quota, in {@linkplain MemoryBudget#places record slots}
      */
     public List<LogRecord> others(
             List<LogRecord> slab, Set<Long> held, Set<Long> waiting, Map<Long, Disposition> settled, int most) {
@@ -80,7 +80,7 @@ public final class RetryLookahead {
         Set<Long> left = new HashSet<>(waiting);
         unsettled.forEach(one -> left.add(one.entityNo()));
         comeBack(left);
-        // the next slab may be smaller
+        // The next batch may be smaller.
         unsettled.forEach(this::pass);
         seen = Math.max(seen, slab.get(slab.size() - 1).position() + 1);
         long from = seen;
@@ -127,7 +127,7 @@ public final class RetryLookahead {
         passed.merge(record.entityNo(), record.position(), Math::min);
     }
 
-    /** Who may be delivered again comes from where it was passed first. */
+    /** Rewinds the scan to the first skipped record of each entity that is deliverable again. */
     private void comeBack(Set<Long> left) {
         passed.entrySet().removeIf(one -> {
             if (left.contains(one.getKey())) {
@@ -138,17 +138,17 @@ public final class RetryLookahead {
         });
     }
 
-    /** Where nobody was found, how long until there may be, if that is known. */
+    /** After a scan that found nothing, returns the time until it may find something, if known. */
     public Optional<Duration> dueIn() {
         return dueIn;
     }
 
-    /** How far it has looked. */
+    /** Returns the position that the scan has reached. */
     public long seen() {
         return seen;
     }
 
-    /** Forgets what it has seen. */
+    /** Resets the scan. */
     public void forget() {
         passed.clear();
         seen = 0;

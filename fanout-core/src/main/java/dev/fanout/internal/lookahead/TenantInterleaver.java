@@ -9,28 +9,22 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Lets the tenants of a slab take turns: the first event of each, the second of each, and so on. A tenant's own events keep
- * their order, and so do those of an entity.
+ * Orders a batch round-robin by tenant. The events of each tenant, and so of each entity, keep their order.
  *
- * <p>So one tenant, however much it has in the slab, makes another's nth event wait for n events more: it is delivered after at
- * most twice as many as without that tenant. In log order it could be after all of them.
+ * <p>However many events one tenant has in the batch, it delays another tenant's nth event by at most n events. In log
+ * order the delay could be the whole batch.
  *
- * <p>What is handed over together may take effect together (a transaction, a bulk request). So where the slab ends with events of
- * one tenant alone, these are handed over by themselves, and the others don't wait for them either.
+ * <p>The events of one call may take effect together (a transaction, a bulk request). If the order ends with a run of
+ * one tenant's events, that run is therefore delivered separately, so that other tenants do not wait for it.
  */
 public final class TenantInterleaver {
 
-    /** A last share with fewer events than this costs more by itself than the others would wait for it. */
+    /** A shorter trailing run is not split off, because the extra call would cost more than it saves. */
     static final int WORTH_A_SHARE = 64;
 
     private TenantInterleaver() {}
 
-    /**
-     * Divides events.
-     *
-     * @param due events in log order
-     * @return the same events in the order in which to hand them over, in one share or two
-     */
+    /** Interleaves events that are in log order, and returns them as one or two chunks. */
     public static List<List<Due>> shares(List<Due> due) {
         if (isOfOne(due)) {
             return List.of(due);
@@ -43,12 +37,11 @@ public final class TenantInterleaver {
     }
 
     /**
-     * Returns the order for a slow child, which takes only the first of them now.
+     * Interleaves events for a slow child, which receives only a prefix of them in this step.
      *
      * @param due events in log order
-     * @param crowd tenants that have very much more than is seen here. They take every second turn; if there are none, whoever has more
-     *     than half of these events does
-     * @return the same events in the order in which to hand them over
+     * @param crowd the noisy tenants, which get only every second turn. If empty, a tenant with more than half of the
+     *     events counts as noisy
      */
     public static List<Due> order(List<Due> due, Set<String> crowd) {
         return inTurns(due, crowd.isEmpty() ? busiest(due) : crowd);
@@ -65,7 +58,7 @@ public final class TenantInterleaver {
         return lastOfOne(due) == 0;
     }
 
-    /** Where the events begin behind which no other tenant has any. */
+    /** Returns the start index of the trailing run of one tenant's events. */
     static int lastOfOne(List<Due> due) {
         int first = due.size();
         while (first > 0 && tenant(due.get(first - 1)).equals(tenant(due.get(due.size() - 1)))) {

@@ -18,25 +18,28 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Looks through the log behind a cursor's slab for events of tenants that have little there, so that they need not wait for one that
- * has much. Those found overtake: they are settled ahead of the cursor, as others are that pass a held entity.
+ * Scans the log beyond the cursor's batch for events of quiet tenants, so that they need not wait for a noisy tenant's
+ * backlog. These events are settled ahead of the cursor.
  *
- * <p>Each record is looked at once, and that takes no more than a quarter of the cursor's time. What belongs to a tenant of the
- * {@link #crowd()} is left to the cursor.
+ * <p>Each record is scanned once, and scanning takes at most a quarter of the cursor's time. Events of the noisy
+ * tenants ({@link #crowd()}) are left to the cursor.
  *
- * <p>Invariant: of the records between {@code begun} and {@code seen}, each is settled, waits here, or belongs to the crowd. Whoever is
- * left out once MUST stay so until the cursor has caught up: a later event of an entity would overtake an earlier one, and the gate
- * would drop that.
+ * <p>Invariant: each record between {@code begun} and {@code seen} is settled, is buffered here, or belongs to a noisy
+ * tenant. A tenant that was skipped once MUST stay skipped until the cursor has caught up. Otherwise a later event of
+ * an entity would be delivered first, and the gate would drop the earlier one.
  */
 public final class TenantLookahead {
 
-    /** Whoever has more than this part of a slab waiting is of the crowd, if there is no room for all. */
+    /** When the buffer overflows, a tenant is noisy if it has more than the batch size divided by this. */
     private static final int CROWDING = 8;
 
-    /** So many slabs may be settled ahead of the cursor: all of that is remembered until it comes there. */
+    /**
+     * How many batches may be settled ahead of the cursor. Their dispositions stay in memory until the cursor passes
+     * them.
+     */
     static final int SLABS_AHEAD = 8;
 
-    /** How many times as long as a look takes is the next not worth while. */
+    /** The pause after a scan, as a multiple of the scan's duration. */
     private static final int REST = 3;
 
     private final PartitionReader partitionReader;
@@ -59,23 +62,23 @@ public final class TenantLookahead {
         this.rest = new Deadline(platform.nanoTime(), Duration.ZERO);
     }
 
-    /** The tenants that are left out. */
+    /** Returns the noisy tenants, which the scan skips. */
     public Set<String> crowd() {
         return crowd;
     }
 
-    /** How far it has looked. */
+    /** Returns the position that the scan has reached. */
     public long seen() {
         return seen;
     }
 
     /**
-     * Returns what may overtake.
+     * Returns the records that may be delivered ahead of the cursor.
      *
-     * @param cursor where the cursor stands
-     * @param end the position behind its slab, which may be nearer than it was: what waits is kept until the cursor has passed it
-     * @param settled what is settled ahead of the cursor, by position
-     * @return records in log order, some of them maybe of entities that are held or parked
+     * @param cursor the cursor's position
+     * @param end the position after the batch. It may move back, so records stay buffered until the cursor passes them
+     * @param settled the records settled ahead of the cursor, by position
+     * @return records in log order, possibly of failing or parked entities
      */
     public List<LogRecord> behind(long cursor, long end, Map<Long, Disposition> settled) {
         if (end < begun || end >= seen) {
@@ -90,11 +93,13 @@ public final class TenantLookahead {
     }
 
     /**
-     * Returns who has come since {@link #behind}, or since somebody was returned, if it is anybody but one tenant.
+     * Returns the records found since {@link #behind} or the last non-empty result, unless all belong to {@code
+     * tenant}.
      *
-     * @param tenant whose events are next
-     * @param settled what is settled ahead of the cursor, by position
-     * @return records in log order. They MUST all be taken before it is asked again: else an entity's later event would come first
+     * @param tenant the tenant whose events are next
+     * @param settled the records settled ahead of the cursor, by position
+     * @return records in log order. The caller MUST plan them all before it calls again, or an entity's later event
+     *     would come first
      */
     public List<LogRecord> newcomers(String tenant, Map<Long, Disposition> settled) {
         lookOn(settled);
@@ -115,7 +120,9 @@ public final class TenantLookahead {
         }
     }
 
-    /** Half a slab: the other half is the cursor's. */
+    /**
+     * Returns the free slots of the buffer, which holds half a batch. The other half is for the records at the cursor.
+     */
     private int room() {
         return settings.slabRecords() / 2 - places(waiting.stream());
     }
@@ -145,7 +152,7 @@ public final class TenantLookahead {
         }
     }
 
-    /** Not all can pass: whoever has much of it stays behind. */
+    /** Marks the tenants with many records as noisy, and drops their records from the buffer. */
     private void leaveOut(List<LogRecord> page) {
         Map<String, Integer> counts = new HashMap<>();
         Stream.concat(waiting.stream(), page.stream().filter(this::mayPass))
@@ -164,7 +171,7 @@ public final class TenantLookahead {
         return !crowd.contains(tenant(record));
     }
 
-    /** Forgets what it has seen. */
+    /** Resets the scan. */
     public void forget() {
         crowd.clear();
         waiting.clear();

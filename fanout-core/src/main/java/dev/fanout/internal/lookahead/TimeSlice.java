@@ -10,19 +10,21 @@ import java.util.NoSuchElementException;
 import java.util.function.UnaryOperator;
 
 /**
- * What a slow child that tenants share is handed in one step, {@link CallSizer} by portion. Who comes meanwhile joins in, and waits
- * neither for the rest nor for the end of the step, when the cursor is written.
+ * Supplies the calls of one step for a slow child that tenants share, sized by a {@link CallSizer}. Events that arrive
+ * meanwhile join the slice, so they wait neither for the remaining events nor for the checkpoint.
  *
- * <p>If others came all the time, and each went first, whoever has a backlog would never get on. So nobody joins before the one who was
- * next the last time has had something, in a second call at the earliest. And a turn lasts at least as long as a step takes besides: else most of the child's time would
- * go into that.
+ * <p>A steady flow of arrivals could starve a tenant with a backlog. After a join, the next one therefore waits for at
+ * least two calls, and until the displaced tenant has been served. A slice lasts at least as long as the overhead of a
+ * step, so that overhead does not dominate the child's time.
  */
 public final class TimeSlice implements Iterator<List<Due>> {
 
-    /** How long it lasts: a close, or a newcomer that can't be seen, waits no longer. */
+    /**
+     * Target duration of a slice. It bounds the wait of a shutdown, and of new events that the lookahead cannot see.
+     */
     private static final long LONGEST = Duration.ofMillis(50).toNanos();
 
-    /** Of how many events a newcomer finds the gates being written. */
+    /** Target event count of a slice. It bounds the checkpoint write that a new event may have to wait for. */
     private static final int MOST = 128;
 
     private final CallSizer callSizer;
@@ -40,14 +42,12 @@ public final class TimeSlice implements Iterator<List<Due>> {
     private long since;
 
     /**
-     * Begins a turn.
+     * Starts a slice.
      *
-     * @param due events in the order in which to hand them over
-     * @param callSizer how many at once
-     * @param besides how many nanoseconds a step takes besides
-     * @param joined is given what is left of them, and returns what is to be done now that others have come: the very same if nobody
-     *     has, and nothing if the turn has to end
-     * @param platform the clock
+     * @param due the events, in delivery order
+     * @param besides the overhead of a step, in nanoseconds
+     * @param joined merges new arrivals into the remaining events. Returns the same list if there are none, and an
+     *     empty list to end the slice
      */
     public TimeSlice(
             List<Due> due, CallSizer callSizer, long besides, UnaryOperator<List<Due>> joined, Platform platform) {
@@ -104,12 +104,15 @@ public final class TimeSlice implements Iterator<List<Due>> {
         try {
             return joined.apply(left);
         } catch (RuntimeException | OutOfMemoryError failure) {
-            // MUST NOT end the step without what was delivered being written; the next one meets it, too
+            // MUST NOT abort the step before delivered events are checkpointed. The next step hits the same failure.
             return List.of();
         }
     }
 
-    /** Others don't wait for what one tenant has beyond them: it is no part of a portion of theirs. */
+    /**
+     * Returns the events of the next call. A trailing run of one tenant's events never shares a call with earlier
+     * events.
+     */
     @Override
     public List<Due> next() {
         if (next == due.size()) {

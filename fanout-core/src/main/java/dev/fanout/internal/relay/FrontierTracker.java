@@ -9,27 +9,31 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Knows which outbox ids may still appear below the mark.
+ * Tracks the outbox ids below the high-water mark that may still appear.
  *
- * <p>Ids are drawn in order but commit in any order, so a look that publishes id 9 may have passed id 7 by. The tracker
- * keeps such gaps as ranges, and each look reads them again. When is a gap dead? Whoever drew 7 had its transaction id
- * before, and the look that published 9 drew its own transaction id ({@code next}) after it had seen 9, hence after 7 was
- * drawn: the gap's owner is below {@code next}. Once a look's snapshot shows all of those ended ({@code running >= since})
- * and still shows no row, none will come: the transaction rolled back.
+ * <p>Ids are allocated in order but commit in any order, so a poll may publish id 9 before id 7 is visible. The tracker
+ * keeps such gaps as ranges, and every poll reads them again. The transaction that allocated 7 already had its
+ * transaction id. The poll that published 9 obtained its own transaction id ({@code next}) after it saw 9, and so after
+ * 7 was allocated. The gap's owner is therefore below {@code next}. Once a poll's snapshot shows that all those
+ * transactions have ended ({@code running >= since}) and still shows no row, the owner has rolled back and the gap is
+ * closed.
  *
- * <p>A range MUST be given up only by the snapshot that shows it empty: a batch that was cut off by its limit may have
- * left visible rows of the range behind (5,000 rows of one transaction, 4,096 published, the rest given up). Checked over
- * every interleaving by {@code docs/models/relay.py}, whose {@code read} this class is.
+ * <p>A range MUST be dropped only by a snapshot that shows it empty. A batch cut off by its limit may leave visible
+ * rows in the range: of 5,000 rows of one transaction, 4,096 would be published and the rest lost. {@code
+ * docs/models/relay.py} checks every interleaving; this class implements its {@code read}.
  */
 final class FrontierTracker {
 
-    /** More ranges than this are merged with their neighbours: a wider range only costs a wider look. */
+    /** Above this count, neighbouring ranges are merged. A wider range only costs a wider scan. */
     static final int MAX_RANGES = 1_000;
 
-    /** The transactions of a stored range are unknown: it waits for those of the first publication after the load. */
+    /**
+     * Marks a stored range, whose transactions are unknown. It takes its bound from the first publication after
+     * loading.
+     */
     private static final long UNKNOWN = -1;
 
-    /** Ids that may still appear, with the lowest transaction id that can't own one of them. */
+    /** A range of ids that may still appear, with the lowest transaction id that cannot own any of them. */
     private record Gap(long from, long to, long since) {}
 
     private final int maxRanges;
@@ -53,7 +57,10 @@ final class FrontierTracker {
                 mark, gaps.stream().map(gap -> new Range(gap.from, gap.to)).toList());
     }
 
-    /** Takes in what one look published, by ascending id; {@code full} if the batch reached its limit. */
+    /**
+     * Updates the frontier with one poll's rows, in ascending id order. {@code full} is true if the batch reached its
+     * limit.
+     */
     void saw(Publication look, boolean full) {
         List<Placed> placed = look.placed();
         List<Gap> open = new ArrayList<>(gaps);
@@ -118,7 +125,7 @@ final class FrontierTracker {
         return fewer;
     }
 
-    /** Returns the mark and the ranges with what each waits for, for people. */
+    /** Describes the mark, the gaps and the transaction bound of each gap. */
     @Override
     public String toString() {
         return "mark " + mark + ", may still appear " + gaps;

@@ -9,23 +9,23 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
- * Decides when a relay looks next, and who may skip a notification meanwhile.
+ * Decides when a relay polls next, and whether appenders may skip their notification.
  *
- * <p>AWAKE: it asks to hold the lane. While the lane is held, appends are silent, so it polls by itself. When nothing has
- * come for a while it lets go, draws a transaction id after the release, the horizon, and is DROWSY.
+ * <p>AWAKE: the relay requests the lane's wake lock. While the lock is held appenders do not notify, so the relay
+ * polls. After an idle period it releases the lock, then obtains a transaction id (the horizon) and becomes DROWSY.
  *
- * <p>DROWSY: whoever tries the lock from now on finds it free and notifies. Whoever found it held had a transaction id
- * before the release, hence one below the horizon. So it keeps looking, ever more slowly, until a look's own snapshot shows
- * all of those ended ({@code running >= horizon}). That look saw all that they committed: if it was empty, the relay falls
- * ASLEEP.
+ * <p>DROWSY: an appender that tries the lock now finds it free and notifies. An appender that found it held had its
+ * transaction id before the release, so that id is below the horizon. The relay keeps polling, with backoff, until a
+ * poll's snapshot shows that all those transactions have ended ({@code running >= horizon}). That poll saw everything
+ * they committed; if it was empty, the relay becomes ASLEEP.
  *
- * <p>ASLEEP: a notification, a local signal or the backstop makes it look. One lone append is published without leaving
- * ASLEEP: the lane was free all along, so whoever comes next notifies again. A second one shortly after, or many at once,
- * make it AWAKE.
+ * <p>ASLEEP: the relay polls on a notification, a local signal or the backstop interval. It publishes a single append
+ * without leaving this state, because the lock stayed free and the next appender notifies again. A second append soon
+ * afterwards, or many at once, make it AWAKE.
  *
- * <p>It MUST NOT fall asleep without having held the lane and let go of it itself: a dead node's backend may hold the lock
- * still, and appends would be silent with nobody looking. Until it holds the lane it stays AWAKE and polls, slowly where
- * nothing comes. Checked over every interleaving by {@code docs/models/wake.py}.
+ * <p>The relay MUST NOT sleep unless it has held and released the lock itself. A dead node's backend may still hold the
+ * lock, and appends would then go unnoticed. Until it gets the lock, the relay stays AWAKE and polls, with backoff when
+ * idle. {@code docs/models/wake.py} checks every interleaving.
  */
 final class PollScheduler {
 
@@ -35,31 +35,31 @@ final class PollScheduler {
         ASLEEP
     }
 
-    /** An awake relay looks this often: half the latency of LISTEN through the driver. */
+    /** The poll interval of an awake relay: half the latency of LISTEN through the driver. */
     static final Duration AWAKE_POLL = Duration.ofMillis(1);
 
     /**
-     * A lane is busy while so many rows came lately: then fewer, fatter publications cost the database, and the appenders
-     * that share its processors, less.
+     * A lane is busy at this many recent rows. Fewer, larger publications then reduce the load on the database, and on
+     * appenders that share its processors.
      */
     static final int BUSY_ROWS = 32;
 
-    /** What came counts half after so long: 32 rows are some 900 a second. */
+    /** The half-life of the recent row count. 32 recent rows correspond to about 900 rows a second. */
     static final Duration HALF_LIFE = Duration.ofMillis(25);
 
-    /** A busy relay pauses so long between two looks, unless there is a full slab to publish. */
+    /** The pause between the polls of a busy relay, unless the last batch was full. */
     static final Duration BUSY_PAUSE = Duration.ofMillis(8);
 
     /**
-     * A relay that may not sleep yet looks at least this often, however long the backstop's interval is: appends may be
-     * silent meanwhile.
+     * The longest poll interval of a relay that is not asleep, whatever the backstop interval, because appenders may
+     * not be notifying.
      */
     static final Duration SLOWEST_POLL = Duration.ofSeconds(1);
 
-    /** Until the commit of a local append can be seen, a relay looks this often. */
+    /** The poll interval while a local append is expected to commit. */
     static final Duration HINT_POLL = Duration.ofNanos(500_000);
 
-    /** For this long after a local append its commit is expected any moment. */
+    /** How long after a local append its commit is expected. */
     static final Duration HINT_LASTS = Duration.ofMillis(5);
 
     private final Settings settings;
@@ -85,12 +85,12 @@ final class PollScheduler {
         return state;
     }
 
-    /** Whether the relay looks soon whoever tells it of rows, and finds more of them then. A busy relay is awake. */
+    /** Returns whether the relay is busy. It then polls soon without a notification, and collects a larger batch. */
     boolean isBusy() {
         return state == State.AWAKE && recentRows >= BUSY_ROWS;
     }
 
-    /** Says when to look again after a look that found rows; {@code full} if there may be more. */
+    /** Schedules the next poll after one that found rows. {@code full} is true if more may remain. */
     NextStep afterRows(int rows, boolean full, long now) {
         boolean soonAfterTheLast = now - lastRows < settings.awakeFor().toNanos() / 2;
         lastRows = now;
@@ -112,7 +112,7 @@ final class PollScheduler {
         };
     }
 
-    /** Says when to look again after a look that found none; {@code hinted} while a local commit is expected. */
+    /** Schedules the next poll after an empty one. {@code hinted} is true while a local commit is expected. */
     NextStep afterNone(Publication look, long now, boolean hinted) {
         emptyLooks++;
         count(0, now);

@@ -35,28 +35,31 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves one lane's committed outbox rows to the log, in the order of their ids.
+ * Moves the committed outbox rows of one lane to the log, in id order.
  *
- * <p>One step is one look: one statement, one snapshot, at most a slab of rows, published in one fenced transaction. There
- * is no reading position that could pass a row by. A row that commits late is simply in a later look, so nobody's long
- * transaction stalls the lane, no timeout decides that a row will not come, and within an entity ids are versions (the
- * entity's lock is held when an id is drawn), so the log's order per entity is version order.
+ * <p>Each step is one poll: one statement and one snapshot, which publish at most one batch in a fenced transaction. No
+ * read position can skip a row. A row that commits late appears in a later poll, so a long transaction does not stall
+ * the lane and no timeout gives up on a row. An append holds the entity's lock while it allocates an id, so each
+ * entity's events reach the log in version order.
  *
- * <p>What the relay keeps in memory only saves work, and all of it can be read again: how far it is ({@link
- * FrontierTracker}), where each partition ends (the tails), whether it may sleep ({@link PollScheduler}). Its commits do not
- * wait for the disk, so a crashed server may have forgotten some that memory still knows. The store compares the log's
- * tails with the remembered ones in each publication and refuses, and the relay reads everything again.
+ * <p>The in-memory state only saves work and can be reloaded: the frontier ({@link FrontierTracker}), the tail of each
+ * partition, and the polling state ({@link PollScheduler}). The relay commits asynchronously, so a server crash may
+ * lose publications that this state reflects. The store therefore compares the cached tails with the log on every
+ * publication. It rejects a mismatch, and the relay reloads its state.
  *
- * <p>What it has published it hands to this node's cursors in memory where they stand close enough to want it.
+ * <p>The relay puts published records into the {@link LogCache} if a local cursor is near the tail.
  */
 public final class RelayWorker implements Worker {
 
     private static final SafeLogger LOG = SafeLogger.of(RelayWorker.class);
 
-    /** How long nothing came before the frontier is worth a commit of its own. */
+    /** The idle time after which the frontier is stored in a transaction of its own. */
     private static final Duration QUIET = Duration.ofMillis(100);
 
-    /** For how many times its own length a look through the whole outbox is followed by shorter ones, which see all that is new. */
+    /**
+     * The pause between full outbox scans, as a multiple of the last scan's duration. The incremental polls in between
+     * see all new rows.
+     */
     private static final int SELDOM = 20;
 
     private final Lease lease;
@@ -78,13 +81,13 @@ public final class RelayWorker implements Worker {
     private @Nullable Memory memory;
     private boolean bare;
 
-    /** All that can be read again. */
+    /** The state that can be reloaded from the store. */
     private static final class Memory {
         private final FrontierTracker frontier;
         private final PollScheduler pollScheduler;
         private final Map<StreamPartition, Long> tails = new HashMap<>();
         private long lastLook;
-        /** Before this, no look goes through the whole outbox again. */
+        /** The earliest time of the next full outbox scan. */
         private long fullFrom;
 
         private boolean more;
@@ -100,18 +103,9 @@ public final class RelayWorker implements Worker {
     }
 
     /**
-     * Makes the relay of a lane.
+     * Creates the relay of a lane.
      *
-     * @param lease the lane's lease
-     * @param lane the lane
-     * @param outbox where rows come from
-     * @param wakes how it hears of them
-     * @param logCache where this node's cursors find what was just published
-     * @param settings the numbers
-     * @param platform the clock
-     * @param listener who hears of it
-     * @param leaseGuard whether the lease may still be used
-     * @param othersListen whether other nodes may wait for records
+     * @param othersListen whether other nodes may be waiting for records
      */
     public RelayWorker(
             Lease lease,
@@ -143,10 +137,9 @@ public final class RelayWorker implements Worker {
     }
 
     /**
-     * Tells that rows are committed.
+     * Signals that rows are committed.
      *
-     * @param source who says so
-     * @return whether a step is worth while now; a busy relay looks soon anyway, and finds more
+     * @return whether to run a step now; false for a busy relay, which polls soon anyway
      */
     public boolean notified(WakeSource source) {
         woken.set(source);
@@ -154,9 +147,9 @@ public final class RelayWorker implements Worker {
     }
 
     /**
-     * Tells that rows of this process are about to be committed: it will look every half millisecond for a while.
+     * Signals that this process is about to commit rows. The relay then polls every 0.5 ms for 5 ms.
      *
-     * @return how long until a step is worth while; empty if one is coming
+     * @return the delay until the next step; empty if one is already scheduled
      */
     public Optional<Duration> hinted() {
         hintedUntil.set(platform.nanoTime() + PollScheduler.HINT_LASTS.toNanos());
@@ -183,17 +176,17 @@ public final class RelayWorker implements Worker {
         } catch (UnreadableException | OutOfMemoryError tooMuch) {
             return withoutEvents(tooMuch);
         } catch (RuntimeException failure) {
-            // the pause after a failure is long: whoever tells of rows, or of a new connection, is heard
+            // The backoff after a failure is long, so let a notification or a reconnect end it.
             busy = false;
-            // and an answer may have been too large for the time that it had
+            // The response may have been too large for the network timeout.
             bare = true;
             throw failure;
         }
     }
 
     /**
-     * Publishes next without reading any event back: what can't be read is the business of the cursors that meet it, and
-     * must not stop the lane. Whether the failed look published anything is not known, so the cursors look for themselves.
+     * Makes the next poll publish without reading events back. An unreadable event must not stop the lane; the cursors
+     * that reach it handle it. The failed poll may have published rows, so the cursors are told to query the log.
      */
     private NextStep withoutEvents(Throwable tooMuch) {
         memory = null;
@@ -201,10 +194,11 @@ public final class RelayWorker implements Worker {
         logCache.allGrown();
         if (bare) {
             busy = false;
-            throw new FanoutException("lane " + lane + " can't be published, although no event was asked for", tooMuch);
+            throw new FanoutException(
+                    "lane " + lane + " can't be published, even without reading events back", tooMuch);
         }
         bare = true;
-        LOG.warn("lane={} events can't be read back, publishing goes on without reading them", lane, tooMuch);
+        LOG.warn("lane={} events can't be read back, publishing continues without reading them", lane, tooMuch);
         return NextStep.NOW;
     }
 
@@ -223,8 +217,7 @@ public final class RelayWorker implements Worker {
         long begun = platform.nanoTime();
         WakeSource told = woken.getAndSet(null);
         WakeSource source = told != null ? told : unbidden(known, begun);
-        // after a failure the database may have lost what this one remembers, and only a look that moves rows shows
-        // that
+        // After a failure the database may have lost cached publications, and only a poll that moves rows detects that.
         boolean expected = told != null || known.more || busy || bare;
         boolean whole = source == WakeSource.BACKSTOP && begun - known.fullFrom >= 0;
         Publication look;
@@ -257,7 +250,7 @@ public final class RelayWorker implements Worker {
         return nextStep;
     }
 
-    /** A publication stores the frontier of before. What it leaves is stored once nothing more comes for a moment. */
+    /** Stores the frontier if it has changed. A publication stores only the frontier that preceded it. */
     private void keep(Memory known) {
         if (known.unkept) {
             outbox.keep(lease, lane, known.frontier.frontier(), known.tails);
@@ -265,7 +258,7 @@ public final class RelayWorker implements Worker {
         }
     }
 
-    /** Leaves the next leader what this one knows. After the last step, and before the lease is given back. */
+    /** Stores the frontier for the next owner. Call after the last step and before releasing the lease. */
     public void leave() {
         Memory known = memory;
         if (known == null || !leaseGuard.holds(lease)) {
@@ -274,12 +267,12 @@ public final class RelayWorker implements Worker {
         try {
             keep(known);
         } catch (RuntimeException failure) {
-            // the one that is stored is as correct
+            // The older stored frontier is still correct.
             LOG.debug("lane={} the frontier was not stored", lane, failure);
         }
     }
 
-    /** A look whose answer was lost may have published, and the cursors of this node were not told. */
+    /** Notifies the local cursors after a failure, because a poll whose response was lost may have published rows. */
     private void afterFailure() {
         if (bare) {
             bare = false;

@@ -6,11 +6,11 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the database's clock can be believed: it must advance as this node's monotonic clock does.
+ * Detects jumps of the database clock by comparing it with this node's monotonic clock.
  *
- * <p>The first reading proves nothing. A reading that differs by more than the tolerance from what the one before and the
- * monotonic clock foretell is a jump, in whichever direction; after one, the clock is believed again when it has run evenly for
- * {@link #TRUST}, long enough for whoever sets clocks to set it back.
+ * <p>The first reading proves nothing. A reading that deviates from the expected time by more than {@link #TOLERANCE},
+ * in either direction, is a jump. The clock is trusted again after it has run steadily for {@link #TRUST}, which gives
+ * an operator time to correct it.
  */
 final class ClockJumpDetector {
 
@@ -22,24 +22,23 @@ final class ClockJumpDetector {
     private long jumpedAt;
     private boolean jumped;
 
-    /** What a reading tells. */
+    /** The classification of a reading. */
     enum Verdict {
-        /** There is nothing to compare it with. */
+        /** There is no earlier reading to compare with. */
         FIRST,
-        /** It fits. */
+        /** The reading agrees with the previous one. */
         STEADY,
-        /** It does not fit the one before. */
+        /** The reading disagrees with the previous one. */
         JUMPED,
-        /** It fits, but one a while ago did not. */
+        /** The reading agrees with the previous one, but the clock jumped recently. */
         DOUBTED
     }
 
     /**
-     * Takes in a reading.
+     * Records and classifies a reading.
      *
-     * @param now what the database's clock said
-     * @param nanos the monotonic clock just before
-     * @return what it tells
+     * @param now the database time
+     * @param nanos the monotonic time just before the reading
      */
     Verdict saw(Instant now, long nanos) {
         Instant before = last;

@@ -20,18 +20,16 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Removes published records that are older than their stream keeps them, on one node of all.
+ * Deletes log records that are older than their stream's retention. Runs on one node of the cluster.
  *
- * <p>A round goes through all partitions, a bounded batch each step, and is followed by a pause. It waits for nobody and nobody
- * waits for it: a batch locks the rows that it removes, which no other worker ever locks. Where a removal would take away what a
- * child has not read, it does: a stream is not wedged by one child. The cursor of that child counts what it missed.
+ * <p>Each step deletes a bounded batch from every partition, and the worker pauses once no batch was full. It never
+ * contends with other workers, which do not lock the rows that it deletes. It also deletes records that a child has not
+ * read, so that one child cannot make a stream grow forever. That child's cursor counts them as lost.
  *
- * <p>The moment before which records go is drawn from a reading of the database's clock that was compared with this node's
- * monotonic clock, and handed to the removal: MUST NOT be read anew by the removal, whose clock may have jumped since. After a
- * jump nothing is removed for as long as {@link ClockJumpDetector} doubts; a stream that grows meanwhile costs disk, one that was
- * emptied by mistake costs data.
- *
- * <p>States: watching (no reading to compare with) → removing ⇄ resting; any → doubting (the clock jumped) → removing.
+ * <p>The cutoff derives from a database clock reading that was checked against this node's monotonic clock. The delete
+ * statement MUST NOT read the clock again, because it may have jumped since. After a jump, nothing is deleted until
+ * {@link ClockJumpDetector} trusts the clock again: a growing stream costs disk space, but one emptied by mistake loses
+ * data.
  */
 public final class RetentionWorker implements Worker {
 
@@ -46,16 +44,7 @@ public final class RetentionWorker implements Worker {
     private final ClockJumpDetector clock = new ClockJumpDetector();
     private final Map<StreamPartition, Long> kept = new HashMap<>();
 
-    /**
-     * Makes a janitor.
-     *
-     * @param lease its lease
-     * @param retention what removes records
-     * @param layout the streams and children, at any moment
-     * @param settings the numbers; it rests for 60 reconcile intervals, a minute by default
-     * @param platform the monotonic clock
-     * @param leaseGuard whether the lease may still be used
-     */
+    /** Creates the worker. It pauses for 60 reconcile intervals, a minute by default. */
     public RetentionWorker(
             Lease lease,
             Retention retention,
@@ -96,8 +85,8 @@ public final class RetentionWorker implements Worker {
             case STEADY -> remove(now) ? NextStep.NOW : rest();
             case JUMPED -> {
                 LOG.warn(
-                        "the database's clock jumped to now={}: no records are removed until it has run evenly for {};"
-                                + " set it right",
+                        "the database's clock jumped to now={}: no records are removed until it has run steadily for {};"
+                                + " correct the clock",
                         now,
                         ClockJumpDetector.TRUST);
                 yield rest();
@@ -110,7 +99,7 @@ public final class RetentionWorker implements Worker {
         return NextStep.after(settings.reconcileInterval().multipliedBy(60));
     }
 
-    /** One batch of each partition. Returns whether some were full, so that there may be more. */
+    /** Deletes one batch from each partition. Returns whether any batch was full, so that more may remain. */
     private boolean remove(Instant now) {
         Layout known = layout.get();
         boolean more = false;
@@ -130,7 +119,7 @@ public final class RetentionWorker implements Worker {
         return batch.records() >= settings.slabRecords();
     }
 
-    /** What the stream says, and never less than its children need. */
+    /** Returns the stream's retention, extended if a delayed child needs more. */
     private static Duration keptFor(Layout.Stream stream, Layout layout) {
         Duration longest = layout.attachments().stream()
                 .filter(attachment -> attachment.stream() == stream.no())
