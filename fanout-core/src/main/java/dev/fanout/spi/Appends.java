@@ -13,23 +13,23 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Appends within the application's own transaction. Never commits, never rolls back, never opens a connection, and
- * waits for nothing but the entities' locks.
+ * Appends events inside the application's own transaction. An append never commits, rolls back or opens a connection,
+ * and waits only for entity locks.
  *
- * @param <T> the transaction handle of the application
+ * @param <T> the application's transaction handle
  */
 public interface Appends<T> {
 
     /**
-     * One append to one entity, resolved.
+     * An encoded and routed append to one entity.
      *
-     * @param entity which entity
-     * @param expecting the version that it must have before, 0 for absent
-     * @param sourceVersion the application's own version, which must grow
-     * @param state the new state as JSON; empty leaves the state as it is
-     * @param events the events in order, at least one. A tombstone among them clears the state that was there before;
-     *     where the last one is a tombstone, a new state is not written either
-     * @param key the idempotency key, unique per entity; a repeat is answered before anything else is compared
+     * @param entity the entity
+     * @param expecting the version that the entity must have before the append; 0 if it must not exist
+     * @param sourceVersion the application's own version, which must increase
+     * @param state the new state as JSON; empty leaves the state unchanged
+     * @param events the events in order, at least one. A tombstone clears the previous state. If the last event is a
+     *     tombstone, the new state is not written either
+     * @param key the idempotency key, unique per entity; the store checks it before it compares any version
      */
     record EntityAppend(
             EntityRef entity,
@@ -46,14 +46,14 @@ public interface Appends<T> {
     }
 
     /**
-     * One new event.
+     * An event to append.
      *
-     * @param id its identity
-     * @param type what happened
-     * @param payload the facts, as JSON that has been checked, laid out as it will be read
-     * @param headers text beside the facts
-     * @param deleted whether it is a tombstone
-     * @param routes where it goes, the same for all events of one append; empty for history only
+     * @param id the event id
+     * @param type the event type
+     * @param payload validated JSON, formatted as it will be read back
+     * @param headers the event's metadata
+     * @param deleted whether the event is a tombstone
+     * @param routes the destinations, the same for all events of one append; empty for a history-only event
      */
     record NewEvent(
             UUID id, String type, String payload, Map<String, String> headers, boolean deleted, List<Route> routes) {
@@ -65,19 +65,19 @@ public interface Appends<T> {
         }
 
         /**
-         * Returns the size that is stored with the event: what it takes to read it, and what slabs are measured by.
+         * Returns the size that is stored with the event and counts against the byte limit of a batch.
          *
-         * @return bytes of payload and headers
+         * @return the size of payload and headers in bytes
          */
         public int size() {
             return Math.toIntExact(payload.getBytes(UTF_8).length + size(headers));
         }
 
         /**
-         * Returns how long headers are as a JSON object of strings.
+         * Returns the size of headers encoded as a JSON object of strings.
          *
          * @param headers the headers
-         * @return bytes; 0 for none
+         * @return the size in bytes; 0 if there are no headers
          */
         public static long size(Map<String, String> headers) {
             long bytes = 0;
@@ -98,29 +98,29 @@ public interface Appends<T> {
     }
 
     /**
-     * Where an event goes.
+     * The destination of an event.
      *
-     * @param lane the lane that publishes it
-     * @param stream the stream's number
-     * @param partition the partition within the stream
+     * @param lane the lane (outbox shard) that publishes the event
+     * @param stream the stream number
+     * @param partition the partition of the stream
      */
     record Route(int lane, int stream, int partition) {}
 
-    /** What became of one append of a batch. */
+    /** The result of one append in a batch. */
     sealed interface Result {
 
         /**
-         * It is written.
+         * The append was written.
          *
-         * @param version the entity's version after its last event
+         * @param version the entity's version after the last event
          */
         record Written(long version) implements Result {}
 
         /**
-         * Its key had been used before; nothing was written for it.
+         * The idempotency key was already used, so the append wrote nothing.
          *
-         * @param events the events of the earlier append, in order
-         * @param streams the numbers of the streams that they went to then
+         * @param events the events of the original append, in order
+         * @param streams the numbers of the streams that the original append was routed to
          */
         record Repeated(List<dev.fanout.Appended.Id> events, Set<Integer> streams) implements Result {
 
@@ -133,60 +133,61 @@ public interface Appends<T> {
     }
 
     /**
-     * Appends a batch in one round trip: everything or, when it refuses, nothing, and the transaction stays usable.
+     * Appends a batch atomically in one round trip. A refused batch writes nothing and leaves the transaction usable.
      *
      * @param tx the application's transaction
-     * @param batch the appends, at least one, sorted by entity (the lock order); several to one entity are taken in
-     *     the order given
-     * @return the results, one for each append
-     * @throws dev.fanout.AppendRefusedException if the handle has no live transaction that can write
-     * @throws dev.fanout.VersionConflictException if an expectation does not hold, or a source version does not grow
+     * @param batch at least one append, sorted by entity (the lock order); appends to the same entity apply in list
+     *     order
+     * @return one result per append
+     * @throws dev.fanout.AppendRefusedException if the handle has no active, writable transaction
+     * @throws dev.fanout.VersionConflictException if an expected version does not match, or a source version does not
+     *     increase
      */
     List<Result> append(T tx, List<EntityAppend> batch);
 
     /**
-     * Reads an entity as the transaction sees it.
+     * Reads an entity in the application's transaction.
      *
      * @param tx the application's transaction
-     * @param entity which entity
-     * @return the entity, if it exists
+     * @param entity the entity to read
+     * @return the entity, or empty if it does not exist
      */
     Optional<Entity> find(T tx, EntityRef entity);
 
     /**
-     * Reads streams and children through the application's transaction, which stays usable even where the schema is
-     * not there yet. For an engine whose {@link Store#open} has not succeeded so far.
+     * Reads streams and children in the application's transaction, which stays usable even if the schema does not exist
+     * yet. The engine calls this while {@link Store#open} has not succeeded.
      *
      * @param tx the application's transaction
-     * @return the layout, or empty if there is none yet
+     * @return the layout, or empty if none is stored yet
      */
     Optional<Layout> layout(T tx);
 
     /**
-     * Runs work in a transaction of the store's own making, and commits it.
+     * Opens a transaction, runs a callback in it and commits.
      *
-     * @param <R> what the work returns
-     * @param work what to do; what it throws rolls the transaction back
-     * @return what the work returned
-     * @throws Exception what the work threw
+     * @param <R> the result type
+     * @param work the callback; an exception rolls the transaction back
+     * @return the callback's result
+     * @throws Exception if the callback throws
      */
     <R> R inTransaction(Work<T, R> work) throws Exception;
 
     /**
-     * Work within a transaction.
+     * A callback that runs in a transaction.
      *
      * @param <T> the transaction handle
-     * @param <R> what it returns
+     * @param <R> the result type
      */
     @FunctionalInterface
     interface Work<T, R> {
 
         /**
-         * Does the work.
+         * Runs the callback.
          *
          * @param tx the transaction
          * @return any result
-         * @throws Exception any failure; it rolls back
+         * @throws Exception to roll the transaction back
          */
         R in(T tx) throws Exception;
     }

@@ -6,131 +6,133 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Children that come and go. Cursor, gates and parked events belong to one attachment and to no other.
- *
- * <p>Each change of an attachment is one transaction: it locks the attachment's row, then raises the tokens of all leases of
- * the child (making those that were never taken), so that no owner of the attachment before commits again; and it tells the
- * nodes. Attachments are locked before leases, by everybody.
+ * Manages the lifecycle of children (subscriptions). A cursor, gate or parked event belongs to exactly one attachment
+ * of a child.
+ * <p>Each change to an attachment is one transaction. It locks the attachment's row, increments the fencing tokens of
+ * all the child's leases (creating those that were never acquired) so that no previous owner can commit again, and
+ * notifies the nodes. Every transaction locks attachments before leases.
  */
 public interface Attachments {
 
-    /** Where an attachment is. */
+    /** The lifecycle state of an attachment. */
     enum State {
-        /** Delivered to. */
+        /** The child receives events. */
         ATTACHED,
-        /** Attached, and its cursors stand still. */
+        /** The child is attached, but its cursors do not advance. */
         PAUSED,
-        /** Over. Nothing but attaching it again, under a new number and epoch, brings it back. */
+        /** The attachment has ended. Attaching the child again gives it a new number and epoch. */
         DETACHED
     }
 
     /**
-     * A child as stored.
+     * A stored child.
      *
-     * @param attachment its attachment
-     * @param state where it is
-     * @param needsRebuild whether records were gone before it got them, or it may hold what the database has lost
+     * @param attachment the child's attachment
+     * @param state the lifecycle state
+     * @param needsRebuild whether records were removed before the child received them, or its store may contain events
+     *     that the database has lost
      */
     record Stored(Layout.Attachment attachment, State state, boolean needsRebuild) {}
 
     /**
-     * Reads all children, those that were detached too.
+     * Reads all children, including detached ones.
      *
-     * @return the children by name
+     * @return the children, sorted by name
      */
     List<Stored> all();
 
     /**
-     * What a child has applied last of an entity.
+     * The last event of an entity that a child has applied.
      *
-     * @param entityNo the entity's number
-     * @param entity its name
-     * @param version the highest version applied
+     * @param entityNo the entity number
+     * @param entity the entity
+     * @param version the highest applied version
      * @param deleted whether that event is a tombstone
      */
     record Holding(long entityNo, EntityRef entity, long version, boolean deleted) {}
 
     /**
-     * Lists what a child has applied last, by the numbers of the entities.
+     * Reads one page of a child's last applied versions.
      *
      * @param attachment the child's attachment
-     * @param after the number behind which to begin; 0 for the beginning
-     * @param limit how many entities at the most
-     * @return the entities that the child has met, ascending
+     * @param after the entity number to start after; 0 for the first page
+     * @param limit the maximum number of entities
+     * @return the entities that the child has seen, by ascending number
      */
     List<Holding> holdings(Layout.Attachment attachment, long after, int limit);
 
     /**
-     * Attaches a child that is new, or was detached: under a new number and the epoch given, each partition at the tail or at
-     * the beginning as one statement sees it.
+     * Attaches a new or detached child under a new attachment number and the given epoch. Each partition starts at the
+     * end or the beginning of its log, as read by a single statement.
      *
      * @param child the child; its delay is stored with it
-     * @return false if it is attached already; then nothing was changed
-     * @throws dev.fanout.StartRefusedException if it is attached on another stream, with another kind, delay or filter, or the
-     *     stream is not stored, or has no room, or does not keep its records for long enough
+     * @return false if the child is already attached, in which case nothing changes
+     * @throws dev.fanout.StartRefusedException if the child is attached with a different stream, kind, delay or filter,
+     *     or if the stream is not stored, has too many children or has too short a retention
      */
     boolean attach(Declaration.Child child);
 
     /**
-     * Detaches a child, until it is attached again. Calls its rebuild off, and those of all children below the stream that it publishes
-     * to ({@link Upstream}).
+     * Detaches a child. Cancels its rebuild and the rebuilds of all children downstream of it (see {@link Upstream}).
      *
-     * @param child its name
-     * @return false if it was not attached
+     * @param child the child's name
+     * @return false if the child was not attached
      */
     boolean detach(String child);
 
     /**
-     * Lets a child's cursors stand still, or go on where they stood.
+     * Pauses a child's cursors, or resumes them from their current positions.
      *
-     * @param child its name
-     * @param paused whether they stand still
-     * @return false if it is not attached
+     * @param child the child's name
+     * @param paused true to pause, false to resume
+     * @return false if the child is not attached
      */
     boolean pause(String child, boolean paused);
 
     /**
-     * Sets the delay of an attached child. Its tokens are raised, so that no owner commits by the delay of before.
+     * Sets the delay of an attached child. Increments its fencing tokens, so that no owner commits using the old delay.
      *
-     * @param child its name
-     * @param delay how old a record must be before the child gets it
-     * @return false if it is not attached, or has that delay already
-     * @throws dev.fanout.StartRefusedException if the stream does not keep its records for long enough
+     * @param child the child's name
+     * @param delay the minimum age of a record before delivery
+     * @return false if the child is not attached or already has this delay
+     * @throws dev.fanout.StartRefusedException if the stream's retention is too short for the delay
      */
     boolean delay(String child, Duration delay);
 
     /**
-     * Begins another life of the database, in which committed transactions of the one before may have been lost, and foreign
-     * stores hold what they told: marks every child outside the database, raises the tokens of all leases, so that nobody goes
-     * on with what he remembers, and moves cursors that stand beyond the end of their log to its end. One transaction.
+     * Starts a new incarnation (database epoch) after a restore or failover. The database may have lost committed
+     * events that external stores still contain. In one transaction, this method marks every child with an external
+     * store as needing a rebuild, increments all fencing tokens so that no owner continues with cached state, and moves
+     * cursors that are past the end of their log back to the end.
      *
-     * @param cause why, for people
-     * @param certain whether to begin one though the database shows no sign of it: another timeline, another cluster, or a
-     *     cursor beyond the end of its log
-     * @return false if there is no sign, or another was first; then nothing was changed
+     * @param cause a human-readable reason
+     * @param certain whether to start an incarnation even without evidence of a restore (a different timeline, a
+     *     different cluster, or a cursor past the end of its log)
+     * @return false if there is no evidence or another node recorded the restore first, in which case nothing changes
      */
     boolean restored(String cause, boolean certain);
 
-    /** What there is to a stream that is to be deleted. */
+    /** The result of one call to delete a stream. */
     sealed interface Deletion {
 
-        /** It is gone, and its records with it. */
+        /** The stream and its records are deleted. */
         record Gone() implements Deletion {}
 
         /**
-         * Its children are detached, and some of its records, or of what waits in its queues, removed: go on.
+         * The deletion is in progress and the caller must call again. The children are detached, and some records or
+         * queued items were removed.
          *
-         * @param removed how many rows were removed by this call
+         * @param removed the number of rows that this call removed
          */
         record Going(long removed) implements Deletion {}
 
-        /** There is none of that name. */
+        /** No stream has this name. */
         record Unknown() implements Deletion {}
 
         /**
-         * Other streams hang on it.
+         * The stream cannot be deleted because it has child streams.
          *
-         * @param children the attached children of it that are streams
+         * @param children the attached children that publish to other streams
          */
         record HasStreams(List<String> children) implements Deletion {
 
@@ -141,39 +143,39 @@ public interface Attachments {
         }
 
         /**
-         * Events wait in the outbox that have not been published to it.
+         * The stream cannot be deleted because the outbox has unpublished events for it.
          *
-         * @param events how many, counted up to a thousand
+         * @param events the number of events, capped at 1,000
          */
         record Awaited(long events) implements Deletion {}
     }
 
     /**
-     * Deletes a stream, a part at a time, each in a transaction of its own: first its children are detached, and the child that
-     * publishes to it; then its records go in bounded batches; and, once none are left and the outbox holds none for it,
-     * children and stream.
+     * Deletes a stream incrementally, in separate transactions. First detaches its children and the child that
+     * publishes to it. Then removes its records in bounded batches. Finally, once neither the log nor the outbox has
+     * records for it, removes the children and the stream.
      *
-     * @param stream its name
-     * @param limit how many records to remove at the most, whichever they are
-     * @return what became of it; nothing was changed unless it is gone or going
+     * @param stream the stream's name
+     * @param limit the maximum number of records to remove, of any kind
+     * @return the result; only {@link Deletion.Gone} and {@link Deletion.Going} change anything
      */
     Deletion delete(String stream, int limit);
 
     /**
-     * What a sweep removed.
+     * The number of rows that a sweep removed.
      *
-     * @param rows cursors, gates, parked events and leases that belonged to nothing any more
-     * @param records published records of streams that are no more: somebody still appends to them
+     * @param rows orphaned cursors, gates, parked events and leases
+     * @param records published records of deleted streams, which indicate that a process still appends to them
      */
     record Swept(long rows, long records) {}
 
     /**
-     * Removes what belongs to no attachment and to no stream any more: only on the primary, in bounded batches, each under the
-     * lock of the attachment's row where there is one, with its state read again there. What is locked just now is left to
-     * the next sweep.
+     * Removes rows whose attachment or stream no longer exists. Runs only on the primary, in bounded batches. Each
+     * batch locks the attachment's row, if there is one, and rechecks its state under the lock. Locked rows are left
+     * for the next sweep.
      *
-     * @param limit how many rows of each kind at the most
-     * @return what was removed
+     * @param limit the maximum number of rows of each kind
+     * @return the number of rows removed
      */
     Swept sweep(int limit);
 }

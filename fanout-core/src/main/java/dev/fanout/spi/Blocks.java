@@ -8,53 +8,56 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Entities that are <em>blocked</em> for one instance of a queue, since its function failed for an event, and their <em>undecided</em>
- * events: that one, and all that came behind it. They belong to the instance, and outlive attachments and the log.
- *
- * <p>The owner of the partition changes only blocks that are not parked, and people only those that are, so the two never race.
+ * Stores the entities that are <em>blocked</em> for a queue instance because its filter function failed on an event.
+ * That event and all later events of the entity are <em>undecided</em>. Blocks and undecided events belong to the
+ * instance, and survive reattachment and log retention.
+ * <p>The partition's owner changes only blocks that are not parked, and operators change only parked ones, so the two
+ * never race.
  */
 public interface Blocks {
 
     /**
      * An entity that is blocked for an instance.
      *
-     * @param instance the instance's number
-     * @param entityNo the entity
-     * @param attempts how often the function has failed for its first undecided event
-     * @param parked whether it is tried no more
-     * @param cause what the function failed with
+     * @param instance the instance number
+     * @param entityNo the entity number
+     * @param attempts how often the filter function has failed on the first undecided event
+     * @param parked whether retries have stopped
+     * @param cause the filter function's error
      */
     record Block(long instance, long entityNo, int attempts, boolean parked, String cause) {
 
-        /** Cuts the cause down to what can be stored. */
+        /** Sanitizes and truncates the cause for storage. */
         public Block {
             cause = Causes.storable(cause);
         }
     }
 
     /**
-     * Events that are undecided no more.
+     * Undecided events to remove because they have been decided.
      *
-     * @param instance the instance's number
-     * @param entityNo their entity
-     * @param upTo the highest of their versions, or {@link #ALL}
+     * @param instance the instance number
+     * @param entityNo the entity number
+     * @param upTo the highest version to remove, or {@link #ALL}
      */
     record Decided(long instance, long entityNo, long upTo) {
 
-        /** All versions: the block ends with them. */
+        /** Selects all versions, and also removes the block. */
         public static final long ALL = Long.MAX_VALUE;
     }
 
     /**
-     * What a step of a queue's cursor changes, in this order. Nothing is added for an instance that was removed.
+     * The changes that a queue's checkpoint makes to blocks, applied in component order. Nothing is added for a removed
+     * instance.
      *
-     * @param blocks new or changed, each at most once
-     * @param undecided events of blocked entities; left out as in {@link Queues.Enqueued#items()}, and where they are there already
-     * @param decided what is removed
+     * @param blocks new or changed blocks, each at most once
+     * @param undecided events of blocked entities; the store skips duplicates and applies the rules of {@link
+     *     Queues.Enqueued#items()}
+     * @param decided the events to remove
      */
     record Changes(List<Block> blocks, List<Item> undecided, List<Decided> decided) {
 
-        /** Nothing. */
+        /** No changes. */
         public static final Changes NONE = new Changes(List.of(), List.of(), List.of());
 
         /** Copies the lists. */
@@ -66,23 +69,23 @@ public interface Blocks {
     }
 
     /**
-     * Reads the blocks of a queue's partition.
+     * Reads the blocks in one partition of a queue.
      *
      * @param queue the queue's name
-     * @param partition the partition of its stream
-     * @return the blocks, by instance and entity
+     * @param partition the partition of the queue's stream
+     * @return the blocks, sorted by instance and entity
      */
     List<Block> of(String queue, int partition);
 
     /**
-     * Reads undecided events.
+     * Reads the undecided events of an entity.
      *
-     * @param instance the instance's number
-     * @param entityNo the entity
-     * @param after the version behind which to begin
-     * @param limit how many at the most
-     * @param bytes how many bytes of payload and headers at the most; the first comes in any case
-     * @return the events in version order, with the positions that they had and without the time of their publication
+     * @param instance the instance number
+     * @param entityNo the entity number
+     * @param after the version to start after
+     * @param limit the maximum number of events
+     * @param bytes the maximum size of payloads and headers; the first event is always returned
+     * @return the events in version order, with their original positions and without publication times
      */
     List<LogRecord> undecided(long instance, long entityNo, long after, int limit, long bytes);
 
@@ -90,22 +93,22 @@ public interface Blocks {
      * Lists the entities that are parked for an instance.
      *
      * @param queue the queue's name
-     * @param tenant whose instance
-     * @param id which one
-     * @param limit how many at the most
-     * @return the entities, those parked longest first
+     * @param tenant the instance's tenant
+     * @param id the instance id
+     * @param limit the maximum number of entities
+     * @return the entities, longest parked first
      */
     List<ParkedEntity> parked(String queue, String tenant, String id, int limit);
 
     /**
-     * Hands parked entities back to their owners, who hear of it as of a change of the instance.
+     * Returns parked entities to their partitions' owners, which see this as a change to the instance.
      *
      * @param queue the queue's name
-     * @param tenant whose instance
-     * @param id which one
-     * @param entity which entity; empty for all
-     * @param wish whether their undecided events stay, or are removed and counted
-     * @return how many entities these are
+     * @param tenant the instance's tenant
+     * @param id the instance id
+     * @param entity the entity; empty for all
+     * @param wish whether to keep the undecided events, or to remove and count them
+     * @return the number of entities affected
      */
     long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Parked.Wish wish);
 }

@@ -3,10 +3,10 @@ package dev.fanout.spi;
 
 import org.jspecify.annotations.Nullable;
 
-/** Texts of causes, made by anybody's code: what of them can be stored. */
+/** Makes error messages from application code safe to store. */
 public final class Causes {
 
-    /** A stack trace that somebody put into a message is not worth megabytes of every listing. */
+    /** The maximum length. Keeps messages that embed a stack trace from adding megabytes to every listing. */
     static final int LONGEST = 4_000;
 
     private static final char REPLACEMENT = '\uFFFD';
@@ -14,11 +14,10 @@ public final class Causes {
     private Causes() {}
 
     /**
-     * Returns what can be stored of a text: at most {@link #LONGEST} characters, without NUL and halves of surrogate pairs, which
-     * PostgreSQL refuses.
+     * Truncates text to 4,000 characters and replaces NUL and unpaired surrogates, which PostgreSQL rejects.
      *
      * @param text any text, or null
-     * @return a text that every store takes
+     * @return text that every store accepts; empty for null
      */
     public static String storable(@Nullable String text) {
         if (text == null) {

@@ -10,43 +10,42 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What consumers do with the items that wait for instances of queues. Each call is a transaction of its own: nothing is locked while
- * a consumer works. The protocol is in docs/queues.md.
- *
- * <p>An item is claimed with a lease. It stays the claimer's until it is settled, or until another claim finds the lease over: from
- * then on every call about it answers that it is lost.
+ * Claims and settles queued items on behalf of consumers. Each call is its own transaction, so no lock is held while a
+ * consumer processes an item. docs/queues.md describes the protocol.
+ * <p>A claim leases an item. The consumer owns the item until it settles it or another claim finds the lease expired.
+ * After that, every call with the old claim reports it as lost.
  */
 public interface Claims {
 
     /**
-     * The line of an instance.
+     * An instance queue: the items of one subscriber.
      *
-     * @param no the instance's number, never given again
-     * @param tenant whose instance it is
-     * @param id which one
+     * @param no the instance number, never reused
+     * @param tenant the instance's tenant
+     * @param id the instance id
      */
     record Line(long no, String tenant, String id) {}
 
     /**
-     * An item in a consumer's hands.
+     * An item that a consumer has claimed.
      *
-     * @param line the instance's number
-     * @param no the item's number, which grows along the line
-     * @param attempt how often it has been handed out, this time included: tells one lease from the next
-     * @param entityNo the event's entity
+     * @param line the instance number
+     * @param no the item number, which increases within the instance queue
+     * @param attempt the delivery count, including this delivery; distinguishes successive leases
+     * @param entityNo the event's entity number
      * @param version the event's version
-     * @param asOf what the store tells it by from an item that got its number after a crash
+     * @param asOf a store-defined value that distinguishes this item from one that reuses its number after a crash
      */
     record Claim(long line, long no, int attempt, long entityNo, long version, long asOf) {}
 
     /**
-     * What becomes of items that are not done.
+     * Describes how to extend, release or fail unfinished items.
      *
-     * @param inFlight whether they stay the consumer's, with a new lease
-     * @param after when they are due again, or for how long the new lease is
-     * @param failed whether the attempt has failed
-     * @param attempts how many failures make an item dead; 0 for at once
-     * @param cause why it failed, for people
+     * @param inFlight whether the consumer keeps the items under a new lease
+     * @param after the length of the new lease, or the delay until the items are due again
+     * @param failed whether the attempt failed
+     * @param attempts the number of failures after which an item is dead; 0 for immediately
+     * @param cause a human-readable reason for the failure
      */
     record Holding(
             boolean inFlight,
@@ -55,76 +54,79 @@ public interface Claims {
             int attempts,
             @Nullable String cause) {
 
-        /** Cuts the cause down to what can be stored. */
+        /** Sanitizes and truncates the cause for storage. */
         public Holding {
             cause = cause == null ? null : Causes.storable(cause);
         }
     }
 
     /**
-     * An item that is given up.
+     * A dead-lettered item.
      *
-     * @param claim the item, with the number of its attempts
-     * @param cause what the last one failed with
-     * @param diedAt when that was, by the database's clock
+     * @param claim the item, with its attempt count
+     * @param cause the error of the last attempt
+     * @param diedAt when the item was dead-lettered, by the database clock
      */
     record Dead(Claim claim, String cause, Instant diedAt) {}
 
     /**
-     * Finds the line of an instance.
+     * Looks up an instance queue.
      *
      * @param queue the queue's name
-     * @param tenant whose instance
-     * @param id which one
-     * @return its line, if it is registered
+     * @param tenant the instance's tenant
+     * @param id the instance id
+     * @return the instance queue, or empty if the instance is not registered
      */
     Optional<Line> line(String queue, String tenant, String id);
 
     /**
-     * Finds lines in which something waits or is in flight. Not for each claim: it costs a probe for each of them.
+     * Lists the instance queues that have waiting or in-flight items. Costs one probe for each, so callers should not
+     * run it for every claim.
      *
      * @param queue the queue's name
-     * @param after behind which line to look on; 0 for the first
-     * @param limit how many at the most
-     * @return the lines, by number
+     * @param after the instance number to start after; 0 for the first page
+     * @param limit the maximum number of instance queues
+     * @return the instance queues, by ascending number
      */
     List<Line> lines(String queue, long after, int limit);
 
     /**
-     * Claims items of lines in turn, in the order of each line's policy. Lines that another claim is looking at are passed over, and so
-     * are those that are not <em>plain</em>: with something in flight or held, with something that was left behind what was handed out
-     * last, because an earlier event of its entity was in flight, or in no order.
+     * Claims items in bulk from instance queues in turn, each in the order of its policy. Skips an instance queue that
+     * another claim is reading, and one that is not <em>plain</em>. An instance queue is not plain if it has items in
+     * flight or in retry backoff, if an earlier claim skipped an item because a previous event of its entity was in
+     * flight, or if it is unordered.
      *
-     * @param lines the lines' numbers, each once
-     * @param most how many items at the most
-     * @param lease for how long they are the caller's
-     * @return the items; fewer than asked for where lines are passed over or empty
+     * @param lines distinct instance numbers
+     * @param most the maximum number of items
+     * @param lease the lease duration
+     * @return the items; fewer than requested if instance queues are skipped or empty
      */
     List<Claim> claimPlain(List<Long> lines, int most, Duration lease);
 
     /**
-     * Claims items of lines in turn, whatever state they are in. What came back and is due comes first. Lines that another claim is
-     * looking at are passed over.
+     * Claims items from instance queues in turn, whatever their state. Items that are due for redelivery come first.
+     * Skips an instance queue that another claim is reading.
      *
-     * @param lines the lines' numbers, each once
-     * @param most how many items at the most
-     * @param lease for how long they are the caller's
-     * @param attempts how many failures make an item dead: a lease that is over counts as one
+     * @param lines distinct instance numbers
+     * @param most the maximum number of items
+     * @param lease the lease duration
+     * @param attempts the number of failures after which an item is dead; an expired lease counts as a failure
      * @return the items
      */
     List<Claim> claim(List<Long> lines, int most, Duration lease, int attempts);
 
     /**
-     * Reads the events of items.
+     * Reads the events of claimed items.
      *
-     * @param claims the items, all of one queue
-     * @return their events, in any order, each once, with the current incarnation and their tenant sequences
+     * @param claims items of a single queue
+     * @return the distinct events in any order, with the current incarnation and their tenant sequences
      */
     List<LogRecord> events(List<Claim> claims);
 
     /**
-     * Returns a counter that rises when a claim, or a listing of dead items, finds that events and lines read earlier may be
-     * stale, for example after a restore. The engine then drops its cached copies. Does not query the database.
+     * Returns a counter that increases when a claim, or a listing of dead items, finds that events and instance queues
+     * read earlier may be stale, for example after a restore. The engine then invalidates its caches. Does not query
+     * the database.
      *
      * @return the counter; always 0 by default, for a store that is never restored
      */
@@ -133,48 +135,48 @@ public interface Claims {
     }
 
     /**
-     * Removes items that are done, durably.
+     * Durably removes completed items.
      *
-     * @param claims the items, of any lines
-     * @return those that are not the caller's any more
+     * @param claims the items, from any instance queues
+     * @return the claims that the caller no longer owns
      */
     List<Claim> acknowledge(List<Claim> claims);
 
     /**
-     * Says what becomes of items that are not done.
+     * Extends, releases or fails unfinished items.
      *
-     * @param claims the items, of any lines
-     * @param how what becomes of them
-     * @return those that are not the caller's any more; nothing has become of them
+     * @param claims the items, from any instance queues
+     * @param how the change to apply
+     * @return the claims that the caller no longer owns; their items are unchanged
      */
     List<Claim> hold(List<Claim> claims, Holding how);
 
     /**
      * Lists the dead items of instances.
      *
-     * @param lines the instances' numbers, each once
-     * @param limit how many of each at the most
-     * @return the items, of each instance those that died first in front
+     * @param lines distinct instance numbers
+     * @param limit the maximum number of items per instance
+     * @return the items; within an instance, the earliest dead-lettered first
      */
     List<Dead> dead(Collection<Long> lines, int limit);
 
     /**
-     * Lets dead items of an instance come again, as if they had never failed.
+     * Requeues dead items of an instance and resets their failure counts.
      *
-     * @param line the instance's number
-     * @param items which ones, empty for all
-     * @return how many these are
+     * @param line the instance number
+     * @param items the item numbers; empty for all
+     * @return the number of items requeued
      */
     long requeue(long line, Optional<List<Long>> items);
 
     /**
-     * Counts what waits for a tenant's instances, item by item.
+     * Counts the waiting items of a tenant's instances. The cost grows with the number of items.
      *
      * @param queue the queue's name
-     * @param tenant whose instances
-     * @param id which one; empty for all
-     * @param limit how many instances at the most
-     * @return the counts by id
+     * @param tenant the tenant
+     * @param id the instance id; empty for all
+     * @param limit the maximum number of instances
+     * @return the counts, sorted by instance id
      */
     List<Depth> depths(String queue, String tenant, Optional<String> id, int limit);
 }

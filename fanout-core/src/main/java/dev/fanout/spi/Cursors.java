@@ -11,31 +11,32 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The children's cursors, gates and parked events. Cursors and gates are ledgers: a new row is inserted, the highest
- * counts, and older ones are removed behind.
+ * Stores each child's cursors (committed offsets), gates (last applied version per entity) and parked (dead-lettered)
+ * events. Cursors and gates are never updated in place: the store inserts a new row, reads the highest, and deletes
+ * older rows later.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public interface Cursors<T> {
 
     /**
-     * Where a child stands in a partition: a row of the ledger.
+     * A checkpoint: a child's position in one partition.
      *
-     * @param step the row's number, dense from 0: what a step begins at must be the newest
+     * @param step the checkpoint's sequence number, contiguous from 0; a new checkpoint must follow the latest one
      * @param position the next position to examine
-     * @param counts what became of those examined since the attachment
+     * @param counts the outcomes of the records examined since the child was attached
      */
     record Cursor(long step, long position, Counts counts) {
 
-        /** Where a child without a row stands. */
+        /** The cursor of a child that has no checkpoint. */
         public static final Cursor START = new Cursor(0, 0, Counts.NONE);
 
         /**
-         * Returns the row behind this one.
+         * Returns the checkpoint that follows this one.
          *
-         * @param to its position
-         * @param more what became of the records between, and of parked ones
-         * @return the next row
+         * @param to the new position
+         * @param more the outcomes of the records in between, and of previously parked events
+         * @return the next checkpoint
          */
         public Cursor next(long to, Counts more) {
             return new Cursor(step + 1, to, counts.plus(more));
@@ -43,25 +44,25 @@ public interface Cursors<T> {
     }
 
     /**
-     * What became of records. Their sum is the number of records examined since the attachment.
+     * Record counts by outcome. Their sum is the number of records examined since the child was attached.
      *
-     * @param applied took effect
-     * @param gated were not newer than what had been applied
-     * @param skipped were skipped by the projection
-     * @param filtered did not pass the child's filter
-     * @param parked are set aside; falls when parked events are requeued or discarded
-     * @param discarded were parked and then given up
-     * @param lost were not there any more
+     * @param applied records that took effect
+     * @param gated records that were not newer than the last applied version
+     * @param skipped records that the projection skipped
+     * @param filtered records that the child's filter rejected
+     * @param parked records that are currently parked; decreases when they are requeued or discarded
+     * @param discarded records that were parked and then discarded
+     * @param lost records that were removed before delivery
      */
     record Counts(long applied, long gated, long skipped, long filtered, long parked, long discarded, long lost) {
 
-        /** Nothing yet. */
+        /** All counts zero. */
         public static final Counts NONE = new Counts(0, 0, 0, 0, 0, 0, 0);
 
         /**
-         * Adds two counts.
+         * Adds counts.
          *
-         * @param more what to add; may be negative where something is taken back
+         * @param more the counts to add, which may be negative
          * @return the sums
          */
         public Counts plus(Counts more) {
@@ -76,9 +77,9 @@ public interface Cursors<T> {
         }
 
         /**
-         * Takes counts away.
+         * Subtracts counts.
          *
-         * @param less what to take away
+         * @param less the counts to subtract
          * @return the differences
          */
         public Counts minus(Counts less) {
@@ -93,9 +94,9 @@ public interface Cursors<T> {
         }
 
         /**
-         * Returns how many records these are.
+         * Returns the total number of records.
          *
-         * @return the sum
+         * @return the sum of all counts
          */
         public long sum() {
             return applied + gated + skipped + filtered + parked + discarded + lost;
@@ -103,32 +104,32 @@ public interface Cursors<T> {
     }
 
     /**
-     * Where an entity stands with a child.
+     * A child's delivery state for one entity.
      *
-     * @param version the highest version applied, 0 for none
-     * @param parked whether the entity is set aside, so that its later events queue up behind those parked
+     * @param version the highest applied version; 0 for none
+     * @param parked whether the entity is parked, so that its later events are parked too, in order
      */
     record Gate(long version, boolean parked) {
 
-        /** Of an entity that the child has not met. */
+        /** The gate of an entity that the child has not seen. */
         public static final Gate OPEN = new Gate(0, false);
     }
 
     /**
-     * A step of a cursor: all of it is written, or nothing.
+     * A checkpoint and the changes that are written atomically with it.
      *
-     * @param lease the lease of the child's partition
-     * @param attachment the attachment whose epoch it belongs to
+     * @param lease the lease on the child's partition
+     * @param attachment the attachment whose epoch the checkpoint belongs to
      * @param partition the partition of the stream
-     * @param from what the ledger's head must be
-     * @param to the row to add; at the same position where only parked events move
-     * @param gates the new highest version applied, by entity number
-     * @param passed the versions that those replace, as far as they are known, by entity number: rows to remove
-     * @param parking what is set aside, and what no longer is
-     * @param forwarded what is published to a child stream
-     * @param enqueued what is put into the lines of a queue's instances
-     * @param last the last record that the step settles or passes, as it was read: the log must hold the same event at its
-     *     position, published at the same time, or have removed it by age; empty where there is none
+     * @param from the expected latest checkpoint
+     * @param to the new checkpoint; at the same position if only parked events change
+     * @param gates the new highest applied versions, by entity number
+     * @param passed the known versions that {@code gates} replaces, by entity number; the store deletes their rows
+     * @param parking the changes to parked events
+     * @param forwarded the records to publish to a child stream
+     * @param enqueued the changes to instance queues
+     * @param last the last record that the checkpoint covers, as it was read; empty if there is none. The log must
+     *     contain the same event with the same publication time at that position, unless retention has removed it
      */
     record Advance(
             Lease lease,
@@ -144,18 +145,18 @@ public interface Cursors<T> {
             Optional<LogRecord> last) {
 
         /**
-         * A step of anything but a queue.
+         * Creates a checkpoint for a child that is not a queue.
          *
-         * @param lease the lease of the child's partition
-         * @param attachment the attachment whose epoch it belongs to
+         * @param lease the lease on the child's partition
+         * @param attachment the attachment whose epoch the checkpoint belongs to
          * @param partition the partition of the stream
-         * @param from what the ledger's head must be
-         * @param to the row to add
-         * @param gates the new highest version applied, by entity number
-         * @param passed the versions that those replace, by entity number
-         * @param parking what is set aside, and what no longer is
-         * @param forwarded what is published to a child stream
-         * @param last the last record that the step settles or passes
+         * @param from the expected latest checkpoint
+         * @param to the new checkpoint
+         * @param gates the new highest applied versions, by entity number
+         * @param passed the versions that {@code gates} replaces, by entity number
+         * @param parking the changes to parked events
+         * @param forwarded the records to publish to a child stream
+         * @param last the last record that the checkpoint covers
          */
         public Advance(
                 Lease lease,
@@ -172,10 +173,10 @@ public interface Cursors<T> {
         }
 
         /**
-         * The same step, of a queue.
+         * Returns a copy of this checkpoint that also writes to instance queues.
          *
-         * @param lines what is put into the lines of its instances
-         * @return the step
+         * @param lines the changes to instance queues
+         * @return the copy
          */
         public Advance enqueueing(Queues.Enqueued lines) {
             return new Advance(lease, attachment, partition, from, to, gates, passed, parking, forwarded, lines, last);
@@ -190,15 +191,15 @@ public interface Cursors<T> {
     }
 
     /**
-     * What a step does to parked events.
+     * The changes that a checkpoint makes to parked events.
      *
-     * @param blocked entities that are set aside, or still are after another attempt
-     * @param parked records that are set aside now
-     * @param freed events that are parked no longer
+     * @param blocked entities that become parked, or stay parked after another attempt
+     * @param parked the records to park
+     * @param freed the events that are no longer parked
      */
     record Parking(List<Blocked> blocked, List<Aside> parked, List<Freed> freed) {
 
-        /** Nothing. */
+        /** No changes. */
         public static final Parking NONE = new Parking(List.of(), List.of(), List.of());
 
         /** Copies the lists. */
@@ -209,7 +210,7 @@ public interface Cursors<T> {
         }
 
         /**
-         * Returns whether there is nothing to do.
+         * Returns whether there are no changes.
          *
          * @return true if all lists are empty
          */
@@ -219,41 +220,45 @@ public interface Cursors<T> {
     }
 
     /**
-     * Why an entity is set aside, or stays so.
+     * The failure for which an entity is parked or stays parked.
      *
-     * @param entityNo which entity
-     * @param version the version of the event that failed
-     * @param cause what was said of it; any text, of which is kept what every store can keep ({@link Causes})
-     * @param attempts how many more attempts it had
-     * @param answered the request that this answers, by its {@link Parked.Request#asks}; 0 for none. A later one stays
+     * @param entityNo the entity number
+     * @param version the version of the failed event
+     * @param cause the error message; any text, sanitized by {@link Causes}
+     * @param attempts the number of attempts to add to the entity's count
+     * @param answered the {@link Parked.Request#asks} of the request that this completes; 0 for none. A later request
+     *     stays pending
      */
     record Blocked(long entityNo, long version, String cause, int attempts, int answered) {
 
-        /** Cuts the cause down to what can be stored: setting aside must never fail because of a text. */
+        /** Sanitizes and truncates the cause, so that an error message can never make parking fail. */
         public Blocked {
             cause = Causes.storable(cause);
         }
     }
 
     /**
-     * A record that is set aside.
+     * A parked record.
      *
-     * @param entityNo its entity
-     * @param version its version
-     * @param position its position in the child's partition; from {@link #OF_HISTORY} on where it was read from the history. Met in
-     *     the log later, it is parked there
-     * @param replayed whether it was a replay, and is one when it comes again
+     * @param entityNo the entity number
+     * @param version the event's version
+     * @param position the position in the child's partition, or at least {@link #OF_HISTORY} if the record was read
+     *     from the history. If the cursor later reaches the event in the log, it is parked at its log position
+     * @param replayed whether the event was a replay, and is therefore redelivered as one
      */
     record Aside(long entityNo, long version, long position, boolean replayed) {
 
-        /** What comes from the history has no place in the log. It gets this one and its version, which no cursor ever passes. */
+        /**
+         * The base position of records read from the history, which have no log position. Such a record is parked at
+         * this value plus its version, which no cursor ever reaches.
+         */
         public static final long OF_HISTORY = 1L << 62;
 
         /**
-         * Sets a record aside as it is.
+         * Creates the parked entry for a record.
          *
          * @param record the record
-         * @return what is set aside
+         * @return the entry
          */
         public static Aside of(LogRecord record) {
             Event event = record.event();
@@ -262,22 +267,22 @@ public interface Cursors<T> {
     }
 
     /**
-     * Events that are parked no longer: those of an entity up to a version.
+     * Unparks the events of an entity up to a version.
      *
-     * @param entityNo which entity
-     * @param version the last version
-     * @param unblocked whether that was all of them, so that the entity is parked no longer
+     * @param entityNo the entity number
+     * @param version the last version to unpark
+     * @param unblocked whether no parked events remain, so that the entity is no longer parked
      */
     record Freed(long entityNo, long version, boolean unblocked) {}
 
     /**
-     * A record that goes on to a child stream: one of the log, or one that is parked, whose place in the log may have been
-     * removed since.
+     * A record to publish to a child stream. It is either in the log or parked; retention may have removed a parked
+     * record from the log.
      *
-     * @param position its position in the child's partition
-     * @param entityNo its entity
-     * @param version its version
-     * @param route where it goes
+     * @param position the position in the child's partition
+     * @param entityNo the entity number
+     * @param version the event's version
+     * @param route the destination
      */
     record Forward(long position, long entityNo, long version, Appends.Route route) {}
 
@@ -286,29 +291,30 @@ public interface Cursors<T> {
      *
      * @param attachment the child's attachment
      * @param partition the partition of the stream
-     * @return the ledger's head, {@link Cursor#START} if there is none
+     * @return the latest checkpoint, or {@link Cursor#START} if there is none
      */
     Cursor cursor(Layout.Attachment attachment, int partition);
 
     /**
-     * Reads gates.
+     * Reads the gates of several entities.
      *
      * @param attachment the child's attachment
-     * @param entities the entities' numbers
-     * @return where each stands that the child has met
+     * @param entities the entity numbers
+     * @return the gates of the entities that the child has seen, by entity number
      */
     Map<Long, Gate> gates(Layout.Attachment attachment, Collection<Long> entities);
 
     /**
-     * What a child had been delivered when a rebuild gave it another attachment, and that one's cursor may come to again: it was ahead
-     * of the cursor, or its stream gets it once more.
+     * The versions that a child had received before a rebuild replaced its attachment, and that the new cursor may
+     * reach again. This happens if they were delivered ahead of the old cursor or are published to the stream again.
      *
-     * @param until the position from which on there is nothing of it: none while the child needs a rebuild; 0 where there is nothing at all
-     * @param versions of each entity the highest version
+     * @param until the position from which no such event occurs; unbounded while the child needs a rebuild, and 0 if
+     *     there are no such events
+     * @param versions the highest delivered version, by entity number
      */
     record Earlier(long until, Map<Long, Long> versions) {
 
-        /** Of an attachment that has none before it, or has passed all of it. */
+        /** The value for an attachment that has no predecessor, or whose cursor has passed all such events. */
         public static final Earlier NOTHING = new Earlier(0, Map.of());
 
         /** Copies the map. */
@@ -318,50 +324,52 @@ public interface Cursors<T> {
     }
 
     /**
-     * Reads what a child had been delivered before a rebuild gave it this attachment. Kept as long as the cursor may come to it.
+     * Reads the versions that a child had received before a rebuild gave it this attachment. The store keeps them as
+     * long as the cursor may reach them.
      *
      * @param attachment the child's attachment
      * @param partition the partition of the stream
-     * @param entities the entities' numbers
-     * @return what it was
+     * @param entities the entity numbers
+     * @return the previously delivered versions
      */
     Earlier earlier(Layout.Attachment attachment, int partition, Collection<Long> entities);
 
     /**
-     * Notes what was delivered by an owner who heard only when he wrote his step that a rebuild has given the child another attachment:
-     * {@link #earlier} tells it from then on. Changes nothing while the attachment is the child's own.
+     * Records deliveries by an owner that learned only at its checkpoint that a rebuild had replaced the attachment.
+     * {@link #earlier} includes them from then on. Does nothing if the attachment is still current.
      *
-     * @param attachment the attachment that he delivered for
-     * @param versions the highest version delivered, by entity number
+     * @param attachment the attachment under which the events were delivered
+     * @param versions the highest delivered version, by entity number
      */
     void delivered(Layout.Attachment attachment, Map<Long, Long> versions);
 
     /**
-     * Writes gates, cursor, parked and forwarded records in one transaction, fenced by the lease's token.
+     * Writes gates, cursor, parked records and forwarded records in one transaction, fenced by the lease's token.
      *
-     * @param advance the step
-     * @throws FencedException if the lease was taken by another, or the epoch is over; nothing was written
-     * @throws ForgottenException if the ledger's head is not where the step begins, or the log does not hold the step's last
-     *     record; nothing was written
+     * @param advance the checkpoint
+     * @throws FencedException if another node has acquired the lease or the epoch has ended; nothing is written
+     * @throws ForgottenException if the latest checkpoint is not the expected one, or the log does not contain the
+     *     checkpoint's last record; nothing is written
      */
     void advance(Advance advance);
 
     /**
-     * Runs a transactional delivery and its step of the cursor in one transaction, fenced by the lease's token.
+     * Runs a transactional delivery and writes its checkpoint in one transaction, fenced by the lease's token.
      *
-     * @param child the child's name: none is lent all the transactions that there may be at a time
-     * @param delivery applies the events, and says the step, or null to roll back
-     * @return whether it was committed
-     * @throws FencedException if the lease was taken by another, or the epoch is over; nothing was written
-     * @throws ForgottenException if the ledger's head is not where the step begins, or the log lacks its last record; nothing was written
-     * @throws Exception what the delivery threw; nothing was written
+     * @param child the child's name, used to keep one child from taking all available transactions
+     * @param delivery applies the events and returns the checkpoint, or null to roll back
+     * @return whether the transaction committed
+     * @throws FencedException if another node has acquired the lease or the epoch has ended; nothing is written
+     * @throws ForgottenException if the latest checkpoint is not the expected one, or the log does not contain the
+     *     checkpoint's last record; nothing is written
+     * @throws Exception if the delivery throws; nothing is written
      */
     boolean advance(String child, Delivery<T> delivery) throws Exception;
 
     /**
-     * A transactional delivery.
+     * A callback that applies events in the checkpoint's transaction.
      *
-     * @param <T> the transaction handle of the store
+     * @param <T> the store's transaction handle
      */
     @FunctionalInterface
     interface Delivery<T> {
@@ -370,31 +378,32 @@ public interface Cursors<T> {
          * Applies events.
          *
          * @param tx the delivery's transaction
-         * @return the step to write, or null to roll back
-         * @throws Exception any failure; it rolls back
+         * @return the checkpoint to write, or null to roll back
+         * @throws Exception to roll the transaction back
          */
         @Nullable
         Advance in(T tx) throws Exception;
     }
 
     /**
-     * Returns how much longer a transactional delivery may go on doing nothing with its transaction: then it is interrupted,
-     * before the store ends the transaction. While a statement runs, and right after it, that is as long as it ever may.
+     * Returns how much longer a delivery may leave its transaction idle. The engine interrupts the delivery after this
+     * time, before the store would terminate the transaction. While a statement runs, and immediately afterwards, the
+     * result is the full idle timeout.
      *
-     * @param tx the transaction that the delivery was given
-     * @return how long; not positive if it is time. By default for ever
+     * @param tx the delivery's transaction
+     * @return the remaining time, zero or negative once it has expired; unlimited by default
      */
     default Duration patience(T tx) {
         return Duration.ofNanos(Long.MAX_VALUE / 2);
     }
 
     /**
-     * Reads where an entity stands with a child.
+     * Reads the gate of one entity.
      *
      * @param attachment the child's attachment
-     * @param entity which entity
-     * @return where it stands; {@link Gate#OPEN} if the child has not met it, and for an attachment that is over: what it had applied
-     *     says nothing of what the child's store holds now
+     * @param entity the entity
+     * @return the gate, or {@link Gate#OPEN} if the child has not seen the entity or the attachment has ended. The
+     *     gates of an ended attachment no longer describe the child's store
      */
     Gate gate(Layout.Attachment attachment, EntityRef entity);
 }

@@ -9,27 +9,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a process declares when it opens a store.
+ * The configuration with which a process opens a store.
  *
- * @param streams the streams that it knows
- * @param children the children that it can run
- * @param codec what payloads that it reads are decoded with
- * @param settings the engine's numbers
+ * @param streams the streams that the process declares
+ * @param children the children that the process can run
+ * @param codec the codec that decodes payloads
+ * @param settings the engine's settings
  */
 public record Declaration(List<StreamSpec> streams, List<Child> children, Codec codec, Settings settings) {
 
     /**
      * A declared child.
      *
-     * @param name its name
-     * @param stream the stream that it hangs on
-     * @param kind what it drives
-     * @param target the stream that it publishes to; null for a projection
-     * @param delay how old a record must be before the child gets it
-     * @param filter what lets events through, as JSON to be stored and shown: words, a function's name, or a list of both;
-     *     null if all pass
-     * @param fromBeginning whether a first attachment starts with the oldest kept record
-     * @param epoch the identity of its attachment, should there be none yet
+     * @param name the child's name
+     * @param stream the stream that the child subscribes to
+     * @param kind the kind of child
+     * @param target the stream that the child publishes to; null for a projection
+     * @param delay the minimum age of a record before delivery
+     * @param filter the filter as JSON, for storage and display: a declarative filter, a function name, or a list of
+     *     both; null to accept all events
+     * @param fromBeginning whether a first attachment starts at the oldest retained record
+     * @param epoch the epoch to use if the child has no attachment yet
      */
     public record Child(
             String name,
@@ -42,13 +42,13 @@ public record Declaration(List<StreamSpec> streams, List<Child> children, Codec 
             String epoch) {
 
         /**
-         * Declares a child that drives a projection, without delay and filter.
+         * Declares a projection with no delay and no filter.
          *
-         * @param name its name
-         * @param stream the stream that it hangs on
-         * @param kind what it drives
-         * @param fromBeginning whether a first attachment starts with the oldest kept record
-         * @param epoch the identity of its attachment, should there be none yet
+         * @param name the child's name
+         * @param stream the stream that the child subscribes to
+         * @param kind the kind of child
+         * @param fromBeginning whether a first attachment starts at the oldest retained record
+         * @param epoch the epoch to use if the child has no attachment yet
          */
         public Child(String name, String stream, String kind, boolean fromBeginning, String epoch) {
             this(name, stream, kind, null, Duration.ZERO, null, fromBeginning, epoch);

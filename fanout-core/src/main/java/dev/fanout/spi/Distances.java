@@ -8,37 +8,38 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** How far everything is: from the outbox to the log, and from the log to each child. */
+/** Measures lag from the outbox to the log, and from the log to each child. */
 public interface Distances {
 
     /**
-     * How far a lane is.
+     * The lag of one lane (outbox shard).
      *
      * @param lane the lane
-     * @param waiting how many rows wait: exact up to 1,000, and at least the true number above
-     * @param age how long ago the oldest of them was written; zero if there are none
-     * @param silence how long ago a relay last looked into the lane, as its node tells; empty if no node does
-     * @param asleep what the last event that was appended to the lane waited until a relay looked; zero where it is not known
-     * @param relay what it took from there until it was published; zero where it is not known
+     * @param waiting the number of unpublished rows: exact up to 1,000, and an upper bound above that
+     * @param age the age of the oldest unpublished row; zero if there is none
+     * @param silence the time since a relay last polled the lane, as reported by its node; empty if no node reports it
+     * @param asleep how long the lane's last appended event waited for a relay to poll; zero if unknown
+     * @param relay the time from that poll until the event was published; zero if unknown
      */
     record Lane(int lane, long waiting, Duration age, Optional<Duration> silence, Duration asleep, Duration relay) {}
 
     /**
-     * How far a child is in a partition.
+     * The lag of a child in one partition.
      *
      * @param child the child's name
-     * @param stream the name of the stream that it hangs on
+     * @param stream the name of the stream that the child subscribes to
      * @param partition the partition
-     * @param head the position behind the last published record
-     * @param cursor where the child stands
-     * @param needsRebuild whether it missed records
-     * @param due how many records are old enough for it and not examined
-     * @param age how long the oldest of them has been due, or the rebuild has lasted that is yet to fill it, whichever is longer; zero if
-     *     there is neither
-     * @param apply what the last examined record took from when it was due until it was acknowledged; zero if there is none
-     * @param failure what failed last
-     * @param drill what the child's newest rebuild has come to, if that was a drill, is done, and ended since the child was attached
-     * @param ofHistory what it lacks of the history
+     * @param head the position after the last published record
+     * @param cursor the child's latest checkpoint
+     * @param needsRebuild whether the child has missed records
+     * @param due the number of unexamined records whose delay has elapsed
+     * @param age how long the oldest of those records has been due, or how long a rebuild that has yet to backfill the
+     *     partition has run, whichever is longer; zero if there is neither
+     * @param apply the time from when the last examined record was due until it was acknowledged; zero if there is none
+     * @param failure the most recent failure
+     * @param drill the result of the child's latest rebuild, if that was a drill that completed after the child was
+     *     attached
+     * @param ofHistory the backfill lag
      */
     record Place(
             String child,
@@ -55,16 +56,18 @@ public interface Distances {
             OfHistory ofHistory) {}
 
     /**
-     * What a partition lacks of the history, of which its cursor knows nothing.
+     * The backfill lag of a partition, which its cursor does not reflect.
      *
-     * @param unfilled how many events a rebuild has yet to look at. Partitions that are not through share evenly what is left of its total,
-     *     the last ones taking the odd events, and have at least 1; any other has 0
-     * @param examined how many it has looked at in this partition; 0 where nothing is unfilled
-     * @param parked how many events a rebuild has set aside that still are, up to {@link #MOST_PARKED}
+     * @param unfilled the number of events that a rebuild has yet to examine. The remaining total is divided evenly
+     *     among unfinished partitions, with the remainder going to the last ones. At least 1 for an unfinished
+     *     partition, otherwise 0
+     * @param examined the number of events examined in this partition; 0 if {@code unfilled} is 0
+     * @param parked the number of events that a rebuild parked and that are still parked, capped at {@link
+     *     #MOST_PARKED}
      */
     record OfHistory(long unfilled, long examined, long parked) {
 
-        /** Where counting ends: a rebuild may have set aside all of the history. */
+        /** The cap on the parked count, needed because a rebuild may have parked the entire history. */
         public static final int MOST_PARKED = 10_000;
     }
 
@@ -79,10 +82,10 @@ public interface Distances {
     record Hosts(String child, int nodes, long heartbeats, Duration leaseLength) {}
 
     /**
-     * All of it.
+     * A snapshot of all lag measurements.
      *
      * @param lanes the lanes of all streams
-     * @param places each partition of each attached child, paused ones too
+     * @param places each partition of each attached child, including paused children
      * @param historyFrom the latest time before which events of a stream were pruned; empty if none were
      * @param hosts one entry for each attached child that is not paused
      */
@@ -96,7 +99,7 @@ public interface Distances {
         }
 
         /**
-         * Creates a reading that says nothing about nodes.
+         * Creates a reading without node information.
          *
          * @param lanes the lanes of all streams
          * @param places each partition of each attached child
@@ -108,31 +111,31 @@ public interface Distances {
     }
 
     /**
-     * A delivery that failed.
+     * A failed delivery.
      *
-     * @param attachment the number of the child's attachment
-     * @param partition the partition of its stream
-     * @param cause what was said of it; any text, of which is kept what every store can keep
+     * @param attachment the child's attachment number
+     * @param partition the partition of the child's stream
+     * @param cause the error message; any text, sanitized by {@link Causes}
      */
     record Failed(int attachment, int partition, String cause) {
 
-        /** Cuts the cause down to what can be stored. */
+        /** Sanitizes and truncates the cause for storage. */
         public Failed {
             cause = Causes.storable(cause);
         }
     }
 
     /**
-     * Reads everything at one moment, in one statement whose cost does not grow with the history.
+     * Reads all measurements from one snapshot, in one statement whose cost does not grow with the history.
      *
-     * @return the distances
+     * @return the measurements
      */
     Reading read();
 
     /**
-     * Stores what failed last. What belongs to no attachment any more is left out.
+     * Stores the most recent failures. Skips those whose attachment no longer exists.
      *
-     * @param failures one for each partition of a child
+     * @param failures at most one failure per partition of a child
      */
     void failed(List<Failed> failures);
 }

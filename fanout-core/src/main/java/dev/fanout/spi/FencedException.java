@@ -3,13 +3,13 @@ package dev.fanout.spi;
 
 import dev.fanout.FanoutException;
 
-/** Says that a lease had been taken by another node, so that nothing was committed. */
+/** Thrown when a write is rejected because another node has acquired the lease. Nothing was committed. */
 public final class FencedException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param lease the stale lease
      */

@@ -4,18 +4,18 @@ package dev.fanout.spi;
 import dev.fanout.FanoutException;
 
 /**
- * Says that the database does not hold what this process remembers to have committed (a crash lost an asynchronous
- * commit, a lagging standby was promoted, a backup was restored) or was written by another meanwhile. Nothing was
- * committed; all memory of it must be read again.
+ * Thrown when the database does not match the state that this process has cached as committed. Either the database lost
+ * commits (through a crash after an asynchronous commit, the promotion of a lagging standby, or a restore), or another
+ * writer changed the state. Nothing was committed, and the caller must reload its cached state.
  */
 public final class ForgottenException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
-     * @param what what was remembered, and what is there
+     * @param what a description of the expected and the actual state
      */
     public ForgottenException(String what) {
         super(what);

@@ -4,22 +4,22 @@ package dev.fanout.spi;
 import java.util.List;
 
 /**
- * How far a lane has been published: every id up to the mark is published or was never committed, but for those in the
- * missing ranges, which may still commit.
+ * The high-water mark of a lane, with its gaps. Every outbox id up to the mark is either published or was rolled back,
+ * except for the ids in the gaps, which may still commit.
  *
- * @param mark the highest id published
- * @param missing the ranges below it that may still commit, ascending, not overlapping
+ * @param mark the highest published id
+ * @param missing the gaps below the mark, ascending and not overlapping
  */
 public record Frontier(long mark, List<Range> missing) {
 
-    /** Where a lane begins. */
+    /** The frontier of a lane that has published nothing. */
     public static final Frontier START = new Frontier(0, List.of());
 
     /**
-     * Ids that have not been seen.
+     * A gap: a range of ids that the relay has not seen.
      *
-     * @param from the first
-     * @param to the last
+     * @param from the first id, inclusive
+     * @param to the last id, inclusive
      */
     public record Range(long from, long to) {}
 

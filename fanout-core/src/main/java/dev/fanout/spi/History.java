@@ -14,204 +14,210 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The events of all entities, in the order of their versions, and the rebuilds that read them.
- *
- * <p>A rebuild fills an attachment that was made for it. The cursors of that attachment begin where those of the child stood then, so
- * what the child had examined is to be had from the history, and everything else from the log. An event of a transaction that was open
- * at that moment is published later, and so it is the cursor's. So is what is not due yet: where a child with a delay has examined
- * nothing so far, it stands before records that it never waited for, and the new cursor begins at the first of them that is not due.
+ * Stores the events of all entities in version order, and the rebuilds that replay them.
+ * <p>A rebuild backfills a new attachment, whose cursors start at the child's positions when the rebuild begins. Events
+ * that the child had examined by then come from the history, and all others come from the log. An event whose
+ * transaction was still open is published later, so the cursor delivers it. The cursor also delivers records that are
+ * not due yet: a delayed child that has examined nothing may be positioned after records whose delay has not elapsed,
+ * and the new cursor then starts at the first of those.
  */
 public interface History {
 
     /**
-     * What is to be rebuilt.
+     * A request to rebuild a child.
      *
      * @param child the child's name
-     * @param form how
-     * @param empties whether the store is emptied first; for {@link Form#IN_PLACE}
-     * @param effects whether events are delivered as if they were new
-     * @param epoch the identity of the attachment that is filled
+     * @param form the form of the rebuild
+     * @param empties whether to reset the child's store first; applies to {@link Form#IN_PLACE}
+     * @param effects whether events are delivered as new events instead of replays
+     * @param epoch the epoch of the attachment to backfill
      */
     record Order(String child, Form form, boolean empties, boolean effects, String epoch) {}
 
     /**
-     * Begins a rebuild, in one transaction. In place, the child's attachment gets another number and epoch, and the tokens of all
-     * its leases are raised, so that no owner of before commits again; it is marked as in need of a rebuild until this one is done.
-     * Beside, an attachment is added ({@link Layout.Attachment#generation()}), and the child goes on.
+     * Starts a rebuild in one transaction. An in-place rebuild gives the child's attachment a new number and epoch,
+     * increments the fencing tokens of all its leases so that no previous owner can commit again, and marks the child
+     * as needing a rebuild until this one completes. A side-by-side rebuild adds an attachment ({@link
+     * Layout.Attachment#generation()}) while the child keeps running.
+     * <p>Once an attachment has replaced another, {@link Cursors#earlier} reports what the child had received ahead of
+     * the old cursor, unless the rebuild delivers events as new.
      *
-     * <p>Once an attachment has taken the place of another, it is known what the child had been delivered ahead of that one's cursor
-     * ({@link Cursors#earlier}), but not where events are delivered as if they were new.
-     *
-     * @param order what is to be rebuilt
-     * @return false if a rebuild of the child is under way already, which goes on
-     * @throws dev.fanout.StartRefusedException if the child is no projection, is not attached, stands still, or has a rebuild under way that is of
-     *     another form or was called off, if one on its way is detached ({@link Upstream}), or if its stream has no room for another
-     *     child
+     * @param order the request
+     * @return false if a rebuild of the child is already in progress; that rebuild continues
+     * @throws dev.fanout.StartRefusedException if the child is not a projection, is not attached, is paused, or has an
+     *     unfinished rebuild that has a different form or was cancelled; if an upstream child is detached (see {@link
+     *     Upstream}); or if the stream already has the maximum number of children
      */
     boolean begin(Order order);
 
     /**
-     * Calls a rebuild off. One in place is over; of one beside, the attachment is, and its copy is to be dropped.
+     * Cancels a rebuild. An in-place rebuild ends immediately. For a side-by-side rebuild, the new attachment ends and
+     * its generation remains to be dropped.
      *
      * @param child the child's name
-     * @return false if none was under way
+     * @return false if no rebuild was in progress
      */
     boolean cancel(String child);
 
     /**
-     * Reads the newest rebuild of a child.
+     * Reads the latest rebuild of a child.
      *
      * @param child the child's name
-     * @return the rebuild, if there was one
+     * @return the rebuild, or empty if there has been none
      */
     Optional<Rebuild> latest(String child);
 
     /**
-     * Reads a rebuild.
+     * Reads the progress of a rebuild.
      *
-     * @param rebuild which one
-     * @return how far it is; empty if another has begun since
+     * @param rebuild the rebuild
+     * @return the progress, or empty if another rebuild has started since
      */
     Optional<Rebuild> rebuild(Rebuilding rebuild);
 
     /**
-     * Since when a child gets events.
+     * The point from which a child receives events.
      *
-     * @param at when it was attached, or the rebuild began that filled it
-     * @param lastEntity the highest number of an entity that there was then: it may lack older events of those up to here. 0 where it was
-     *     filled from the history
+     * @param at when the child was attached, or when the rebuild that backfilled it started
+     * @param lastEntity the highest entity number at that time; the child may lack older events of entities up to this
+     *     number. 0 if the child was backfilled from the history
      */
     record Beginning(Instant at, long lastEntity) {}
 
     /**
-     * Reads since when a child gets events.
+     * Reads the point from which a child receives events.
      *
      * @param child the child's name
-     * @return its beginning; empty if it is not attached
+     * @return the starting point, or empty if the child is not attached
      */
     Optional<Beginning> beginning(String child);
 
     /**
-     * Returns whether every partition of a rebuilt child has an owner of the new epoch. An owner of before has then ended what it
-     * was doing, but for one on a node that was taken for dead.
+     * Returns whether every partition of a rebuilt child has an owner in the new epoch. If so, all previous owners have
+     * finished their calls, except on nodes that were presumed dead.
      *
      * @param child the child's name
-     * @return true if all its leases are owned
+     * @return true if all the child's leases are owned
      */
     boolean isOwned(String child);
 
     /**
-     * Notes that a store has been emptied, perhaps too late: whoever did it may have been taken for dead, and others may have filled the
-     * store since. Then the child is marked as in need of a rebuild, until one that begins later is done.
+     * Records that a child's store was reset. The reset may have come too late: the caller may have been presumed dead,
+     * and other nodes may have backfilled the store in the meantime. In that case the child is marked as needing a
+     * rebuild until a later rebuild completes.
+     * <p>No data is lost, and the child is not marked, if the child is detached or served by another generation, if its
+     * in-place rebuild will reset the store again or was cancelled (which already marked it), or if only the caller can
+     * have advanced the rebuild.
      *
-     * <p>Nothing is lost, and nothing marked, where the child is detached or another copy serves it, where its rebuild in place is yet to
-     * empty the store once more or was called off (which left a mark), and where nobody but the caller can have taken the rebuild
-     * further.
-     *
-     * @param lease the lease under which the store was emptied
-     * @param rebuild what it was emptied for
-     * @return whether the child is marked for it
+     * @param lease the lease under which the store was reset
+     * @param rebuild the rebuild that required the reset
+     * @return whether the child is marked because of this reset
      */
     boolean emptied(Lease lease, Rebuilding rebuild);
 
     /**
-     * Takes a rebuild to its next state, where it may go there:
-     *
+     * Moves a rebuild to its next state if the conditions are met:
      * <ul>
-     *   <li>from {@link State#EMPTYING} to {@link State#FILLING};
-     *   <li>from {@link State#FILLING}, once every partition is through: in place to {@link State#DONE}, and the child needs no
-     *       rebuild any more. Beside to {@link State#DROPPING}: in one transaction the new attachment takes the name of the old
-     *       one, which is gone, but not before it has come as far in every partition where that one has examined anything. What both have set aside is new to it: nobody has seen to what is done once. In a drill to {@link State#COMPARING};
-     *   <li>from {@link State#COMPARING} to {@link State#DROPPING}: the copy's attachment is over, and the child is marked as in need
-     *       of a rebuild if {@link #blame} was called;
-     *   <li>from {@link State#DROPPING} to {@link State#DONE} or {@link State#CANCELLED}.
+     * <li>From {@link State#EMPTYING} to {@link State#FILLING}.
+     * <li>From {@link State#FILLING}, once every partition is backfilled. An in-place rebuild moves to {@link
+     * State#DONE}, and the child no longer needs a rebuild. A drill moves to {@link State#COMPARING}. A side-by-side
+     * rebuild moves to {@link State#DROPPING} once the new attachment has caught up in every partition in which the old
+     * one has examined a record. In one transaction, the new attachment takes the old one's name and the old one is
+     * removed. Events parked by both attachments then count as new instead of replays, because their one-time side
+     * effects have not run.
+     * <li>From {@link State#COMPARING} to {@link State#DROPPING}. The new generation's attachment ends, and the child
+     * is marked as needing a rebuild if {@link #blame} was called.
+     * <li>From {@link State#DROPPING} to {@link State#DONE} or {@link State#CANCELLED}.
      * </ul>
      *
-     * @param lease the lease of the rebuild
-     * @param rebuild which one
-     * @param from the state that it must be in
-     * @return whether it is in the next state now
-     * @throws FencedException if the lease was taken by another; nothing was changed
+     * @param lease the rebuild's lease
+     * @param rebuild the rebuild
+     * @param from the expected current state
+     * @return whether the rebuild is now in the next state
+     * @throws FencedException if another node has acquired the lease; nothing is changed
      */
     boolean proceed(Lease lease, Rebuilding rebuild, State from);
 
     /**
-     * Stores why a rebuild does not get on, or what a drill has found.
+     * Stores the reason why a rebuild is stalled, or the findings of a drill.
      *
-     * @param lease the lease of the rebuild
-     * @param rebuild which one
-     * @param cause any text, of which is kept what every store can keep
-     * @throws FencedException if the lease was taken by another; nothing was stored
+     * @param lease the rebuild's lease
+     * @param rebuild the rebuild
+     * @param cause any text; the store sanitizes it with {@link Causes}
+     * @throws FencedException if another node has acquired the lease; nothing is stored
      */
     void blame(Lease lease, Rebuilding rebuild, String cause);
 
     /**
-     * How far a partition is with its history: a row of a ledger.
+     * The backfill checkpoint of one partition.
      *
-     * @param step the row's number, from 0
-     * @param entity the number of the entity that it has come to
-     * @param version the last version of it that is settled; {@link Long#MAX_VALUE} for all
-     * @param examined how many events were looked at
-     * @param applied how many took effect
-     * @param through whether nothing is left
+     * @param step the checkpoint's sequence number, from 0
+     * @param entity the number of the entity that the backfill has reached
+     * @param version the last settled version of that entity; {@link Long#MAX_VALUE} for all
+     * @param examined the number of events examined
+     * @param applied the number of events that took effect
+     * @param through whether the backfill is complete
      */
     record Place(long step, long entity, long version, long examined, long applied, boolean through) {
 
-        /** Where a partition begins. */
+        /** The checkpoint of a backfill that has not started. */
         public static final Place START = new Place(0, 0, Long.MAX_VALUE, 0, 0, false);
     }
 
     /**
-     * Reads how far a partition is.
+     * Reads the backfill checkpoint of a partition.
      *
-     * @param rebuild which rebuild
-     * @param partition which partition of the child's stream
-     * @return the newest place, {@link Place#START} if there is none
+     * @param rebuild the rebuild
+     * @param partition the partition of the child's stream
+     * @return the latest checkpoint, or {@link Place#START} if there is none
      */
     Place place(Rebuilding rebuild, int partition);
 
     /**
-     * Stores how far a partition is. MUST come after the gates of what it has settled: a crash that loses them loses this, too. The last place,
-     * with nothing left behind it, waits for the disk: whoever goes on from the log then never looks back.
+     * Stores the backfill checkpoint of a partition. MUST be written after the gates of the events that it covers, so
+     * that a crash that loses the gates also loses the checkpoint. The final checkpoint commits synchronously, because
+     * the owner then switches to the log and never rereads the history.
      *
-     * @param lease the lease of the child's partition
-     * @param rebuild which rebuild
-     * @param partition which partition
-     * @param behind the head of the child's ledger there, as what the place has settled has left it
-     * @param to the place, with the number behind the last one's
-     * @throws FencedException if the lease was taken by another; nothing was stored
-     * @throws ForgottenException if the ledger's head is another: a crash has undone what was settled, and nothing was stored
+     * @param lease the lease on the child's partition
+     * @param rebuild the rebuild
+     * @param partition the partition
+     * @param behind the child's latest cursor checkpoint in the partition, as written for the events that {@code to}
+     *     covers
+     * @param to the backfill checkpoint, with the next sequence number
+     * @throws FencedException if another node has acquired the lease; nothing is stored
+     * @throws ForgottenException if the latest cursor checkpoint differs because a crash has lost settled events;
+     *     nothing is stored
      */
     void move(Lease lease, Rebuilding rebuild, int partition, Cursor behind, Place to);
 
     /**
-     * An entity, by its number.
+     * An entity and its number.
      *
-     * @param no its number in the store
-     * @param entity its name
-     * @param version its version when it was read: at most so many events
+     * @param no the entity number in the store
+     * @param entity the entity
+     * @param version the entity's version when it was read, which is an upper bound on its number of events
      */
     record Numbered(long no, EntityRef entity, long version) {}
 
     /**
-     * Lists entities by their numbers.
+     * Lists the entities in a range of numbers.
      *
-     * @param from the first number
-     * @param to the last number
-     * @param limit how many at the most
-     * @return the entities, ascending
+     * @param from the first number, inclusive
+     * @param to the last number, inclusive
+     * @param limit the maximum number of entities
+     * @return the entities, by ascending number
      */
     List<Numbered> entities(long from, long to, int limit);
 
     /**
-     * Events of some entities.
+     * One page of history.
      *
-     * @param records those that went to the stream asked for, by (entity, version); they have neither a position nor a time of
-     *     publication
-     * @param examined how many events were looked at, those too that went elsewhere
-     * @param entity the entity of the last event that was looked at; 0 if there was none
-     * @param version its version
-     * @param more whether it ended before the last of the entities
+     * @param records the events that were appended to the requested stream, sorted by entity and version, without
+     *     positions or publication times
+     * @param examined the number of events examined, including those of other streams
+     * @param entity the entity number of the last examined event; 0 if there was none
+     * @param version the version of the last examined event
+     * @param more whether the page ended before all requested entities were read
      */
     record Page(List<LogRecord> records, long examined, long entity, long version, boolean more) {
 
@@ -222,24 +228,25 @@ public interface History {
     }
 
     /**
-     * Reads events of entities, in one statement: it sees a prefix of each entity's versions. MUST NOT go by the order in which
-     * events were inserted: a transaction that commits late would be passed, and its version then gated away.
+     * Reads the events of entities in one statement, which sees a prefix of each entity's versions. MUST NOT page by
+     * insertion order: that would skip an event whose transaction commits late, and the gate would then reject its
+     * version.
      *
-     * @param entities their numbers, ascending
-     * @param after the version of the first of them behind which to begin; 0 for its beginning
-     * @param stream the stream that events must have been appended to
-     * @param limit how many events to look at, at the most
-     * @param bytes how many bytes of payload and headers at the most; the first event comes in any case
-     * @return the events
-     * @throws UnreadableException if so much can't be read at once
+     * @param entities the entity numbers, ascending
+     * @param after the version of the first entity to start after; 0 for all its events
+     * @param stream the stream that the events must have been appended to
+     * @param limit the maximum number of events to examine
+     * @param bytes the maximum size of payloads and headers; the first event is always returned
+     * @return the page
+     * @throws UnreadableException if the result is too large to read at once
      */
     Page read(List<Long> entities, long after, int stream, int limit, long bytes);
 
     /**
-     * Published events that a cursor has not come to.
+     * Published events that a cursor has not reached.
      *
-     * @param versions of each entity the lowest version
-     * @param next the position behind the last record; where there was none, the one that was asked from
+     * @param versions the lowest version, by entity number
+     * @param next the position after the last record, or the requested position if there were no records
      */
     record Ahead(Map<Long, Long> versions, long next) {
 
@@ -250,58 +257,60 @@ public interface History {
     }
 
     /**
-     * Reads which entities have records from a position on.
+     * Reads which entities have records at or after a position.
      *
-     * @param partition which partition
+     * @param partition the partition
      * @param from the first position
-     * @param limit how many records to look at, at the most
-     * @return what was found
+     * @param limit the maximum number of records to examine
+     * @return the entities found and the position to continue from
      */
     Ahead ahead(StreamPartition partition, long from, int limit);
 
     /**
-     * Reads which entities have events in the outbox that are on their way to a stream. MUST leave out those on their way to others: an
-     * event may have long been published in the one and delivered from there.
+     * Reads which entities have unpublished events for a stream in the outbox. MUST exclude outbox rows for other
+     * streams, because the same event may already have been published to this stream and delivered.
      *
-     * @param stream the stream's number
-     * @return of each the lowest version
+     * @param stream the stream number
+     * @return the lowest unpublished version, by entity number
      */
     Map<Long, Long> unpublished(int stream);
 
     /**
-     * Finds out what would be pruned.
+     * Finds the streams that pruning would affect.
      *
-     * @param streams numbers of streams
-     * @param before how old an event must be
-     * @return those of them that such events were appended to
+     * @param streams the stream numbers to check
+     * @param before the pruning cutoff
+     * @return the streams to which events older than the cutoff were appended
      */
     Set<Integer> prunable(Set<Integer> streams, Instant before);
 
     /**
-     * Events that were removed.
+     * The result of pruning one batch.
      *
-     * @param events how many
-     * @param last where the next batch begins
+     * @param events the number of events removed
+     * @param last the position from which the next batch continues
      */
     record Pruned(long events, long last) {}
 
     /**
-     * Removes old events, with the keys of their appends, and notes for each stream that they went to that its history is no longer
-     * whole. Never removes the newest event of an entity, nor one that is still to be published or delivered, or is kept in a log or
-     * as the last of its tenant ({@link Tenants}), nor what came after such a one: of the same entity, and, but for what waits in the
-     * lines of queues and for tenants, of any.
+     * Removes old events and their idempotency keys, and records for each affected stream that its history is
+     * incomplete.
+     * <p>Always keeps an entity's latest event. Also keeps an event that is still to be published or delivered, is
+     * retained in a log, or is the last of its tenant (see {@link Tenants}), together with the later events of the same
+     * entity. Later events of all other entities are kept too, unless the event is needed only by an instance queue or
+     * as the last of its tenant.
      *
-     * @param before when an event must have occurred, at the latest
-     * @param after where the batch before ended; 0 at first
-     * @param limit how many at the most
-     * @return what was removed; no events once there are none left
+     * @param before the cutoff for the time at which an event occurred
+     * @param after the position at which the previous batch ended; 0 for the first batch
+     * @param limit the maximum number of events
+     * @return the result, with a count of 0 once nothing is left to prune
      */
     Pruned prune(Instant before, long after, int limit);
 
     /**
-     * Reads which streams have lost history.
+     * Reads which streams have been pruned.
      *
-     * @return by the number of the stream, the time before which events were removed
+     * @return the time before which events were removed, by stream number
      */
     Map<Integer, Instant> pruned();
 }

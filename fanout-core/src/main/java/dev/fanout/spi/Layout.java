@@ -11,16 +11,16 @@ import java.util.OptionalInt;
 import java.util.Set;
 
 /**
- * What a store holds of streams and children, whoever declared them.
+ * The stored topology: the streams and children declared by all processes.
  *
  * @param streams all streams
- * @param attachments all attached children, paused ones too; not those that were detached
- * @param rebuilds the rebuilds that are under way
+ * @param attachments all attached children, including paused but not detached ones
+ * @param rebuilds the rebuilds in progress
  */
 public record Layout(List<Stream> streams, List<Attachment> attachments, List<Rebuilding> rebuilds) {
 
     /**
-     * A layout in which nothing is rebuilt.
+     * Creates a layout with no rebuilds in progress.
      *
      * @param streams all streams
      * @param attachments all attached children
@@ -32,13 +32,13 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
     /**
      * A stored stream.
      *
-     * @param no its number in the store
-     * @param name its name
-     * @param entityTypes the types that it carries
-     * @param partitions its number of partitions
-     * @param lane the lane that publishes it
-     * @param partitioner how an entity finds its partition
-     * @param retention how long its records are kept at least
+     * @param no the stream number in the store
+     * @param name the stream's name
+     * @param entityTypes the entity types routed to the stream
+     * @param partitions the number of partitions
+     * @param lane the lane (outbox shard) that publishes the stream
+     * @param partitioner how entities are assigned to partitions
+     * @param retention the minimum time for which records are kept
      */
     public record Stream(
             int no,
@@ -55,13 +55,13 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
         }
 
         /**
-         * A stream that is partitioned by entity and keeps its records for as long as the default says.
+         * Creates a stream that is partitioned by entity and has the default retention.
          *
-         * @param no its number in the store
-         * @param name its name
-         * @param entityTypes the types that it carries
-         * @param partitions its number of partitions
-         * @param lane the lane that publishes it
+         * @param no the stream number in the store
+         * @param name the stream's name
+         * @param entityTypes the entity types routed to the stream
+         * @param partitions the number of partitions
+         * @param lane the lane that publishes the stream
          */
         public Stream(int no, String name, Set<String> entityTypes, int partitions, int lane) {
             this(
@@ -76,17 +76,17 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
     }
 
     /**
-     * One attachment of a child. Cursor, gate and parked events belong to its epoch.
+     * One attachment of a child to a stream. Cursors, gates and parked events belong to its epoch.
      *
-     * @param no the attachment's number in the store, never given again
+     * @param no the attachment number in the store, never reused
      * @param child the child's name
-     * @param kind how it is gated, as it was {@linkplain Declaration.Child#kind() declared}
-     * @param stream the number of the stream that it hangs on
-     * @param epoch the identity of this attachment
-     * @param paused whether its cursors stand still until they are resumed
-     * @param delay how old a record must be before the child gets it
-     * @param target the number of the stream that it publishes to, empty for a projection
-     * @param generation which copy of its store it fills, 0 where there never was another
+     * @param kind the {@linkplain Declaration.Child#kind() declared kind}, which determines how events are gated
+     * @param stream the number of the stream that the child subscribes to
+     * @param epoch the unique id of this attachment
+     * @param paused whether the child is paused
+     * @param delay the minimum age of a record before delivery
+     * @param target the number of the stream that the child publishes to; empty for a projection
+     * @param generation the generation of the child's store that this attachment writes to; 0 for the first
      */
     public record Attachment(
             int no,
@@ -102,45 +102,45 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
         private static final String COPY = "@";
 
         /**
-         * Names the attachment that fills another copy of a child's store while the child goes on. No child can be declared under
-         * such a name.
+         * Returns the name of the attachment that builds a new generation while the child keeps running. No child can
+         * be declared with such a name.
          *
          * @param child the child's name
-         * @param generation the copy's number
-         * @return the name
+         * @param generation the generation number
+         * @return the attachment's name
          */
         public static String copyOf(String child, int generation) {
             return child + COPY + generation;
         }
 
         /**
-         * Returns the name of the child whose code it needs.
+         * Returns the name of the child whose code this attachment runs.
          *
-         * @return the name that it is declared under
+         * @return the declared name, without a generation suffix
          */
         public String declared() {
             return isCopy() ? child.substring(0, child.indexOf(COPY)) : child;
         }
 
         /**
-         * Returns whether it fills a copy that does not serve yet.
+         * Returns whether this attachment builds a generation that is not live yet.
          *
-         * @return true until the copy takes its child's place
+         * @return true until the generation replaces the child's current one
          */
         public boolean isCopy() {
             return child.contains(COPY);
         }
 
         /**
-         * An attachment that publishes to no stream, and fills the first copy of its store.
+         * Creates an attachment that has no target stream and writes to the first generation.
          *
-         * @param no the attachment's number in the store, never given again
+         * @param no the attachment number in the store, never reused
          * @param child the child's name
-         * @param kind how it is gated
-         * @param stream the number of the stream that it hangs on
-         * @param epoch the identity of this attachment
-         * @param paused whether its cursors stand still until they are resumed
-         * @param delay how old a record must be before the child gets it
+         * @param kind the declared kind
+         * @param stream the number of the stream that the child subscribes to
+         * @param epoch the unique id of this attachment
+         * @param paused whether the child is paused
+         * @param delay the minimum age of a record before delivery
          */
         public Attachment(int no, String child, String kind, int stream, String epoch, boolean paused, Duration delay) {
             this(no, child, kind, stream, epoch, paused, delay, OptionalInt.empty(), 0);
@@ -148,16 +148,17 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
     }
 
     /**
-     * A rebuild that is under way.
+     * A rebuild in progress.
      *
-     * @param no its number in the store
+     * @param no the rebuild number in the store
      * @param child the child's name
-     * @param attachment the attachment that it fills
-     * @param generation the copy that it fills, or, once it is {@link Rebuild.State#DROPPING}, the one to drop
-     * @param form how the child is rebuilt
-     * @param state where it is
-     * @param effects whether events are delivered as if they were new
-     * @param lastEntity the highest number of an entity that there was: all events of later ones are the cursor's
+     * @param attachment the number of the attachment being backfilled
+     * @param generation the generation being backfilled or, in state {@link Rebuild.State#DROPPING}, the one to drop
+     * @param form the form of the rebuild
+     * @param state the current state
+     * @param effects whether events are delivered as new events instead of replays
+     * @param lastEntity the highest entity number when the rebuild started; the cursor delivers all events of later
+     *     entities
      */
     public record Rebuilding(
             int no,
@@ -170,10 +171,10 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
             long lastEntity) {
 
         /**
-         * Returns whether an attachment's store holds less than it should, because of this.
+         * Returns whether an attachment's store is incomplete because of this rebuild.
          *
          * @param attached the attachment
-         * @return true while the store is emptied or filled
+         * @return true while the store is being reset or backfilled
          */
         public boolean isFilling(Attachment attached) {
             return attached.no() == attachment && state != Rebuild.State.DROPPING;
@@ -188,9 +189,9 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
     }
 
     /**
-     * Refuses to store this, if a stream has too many children, whichever processes declare them.
+     * Checks that no stream has too many children, counting those of all processes.
      *
-     * @throws dev.fanout.StartRefusedException naming the stream
+     * @throws dev.fanout.StartRefusedException if a stream exceeds {@link Limits#CHILDREN}
      */
     public void checkNumberOfChildren() {
         for (Stream stream : streams) {
@@ -202,10 +203,10 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
     }
 
     /**
-     * Finds a stream.
+     * Finds a stream by name.
      *
-     * @param name its name
-     * @return the stream, if the store has it
+     * @param name the stream's name
+     * @return the stream, or empty if it is not stored
      */
     public Optional<Stream> stream(String name) {
         return streams.stream().filter(s -> s.name().equals(name)).findFirst();
@@ -215,27 +216,27 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
      * Finds the attachment of a child.
      *
      * @param child the child's name
-     * @return the attachment, if the store has it
+     * @return the attachment, or empty if the child is not attached
      */
     public Optional<Attachment> attachment(String child) {
         return attachments.stream().filter(a -> a.child().equals(child)).findFirst();
     }
 
     /**
-     * Finds a stream.
+     * Finds a stream by number.
      *
-     * @param no its number
-     * @return the stream, if the store has it
+     * @param no the stream number
+     * @return the stream, or empty if it is not stored
      */
     public Optional<Stream> stream(int no) {
         return streams.stream().filter(s -> s.no() == no).findFirst();
     }
 
     /**
-     * Finds the rebuild that fills an attachment.
+     * Finds the rebuild that is backfilling an attachment.
      *
      * @param attachment the attachment
-     * @return the rebuild, while the store is emptied or filled
+     * @return the rebuild, or empty unless the store is being reset or backfilled
      */
     public Optional<Rebuilding> filling(Attachment attachment) {
         return rebuilds.stream()
@@ -244,10 +245,10 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
     }
 
     /**
-     * Finds the attachment that publishes to a stream: the link to its parent.
+     * Finds the attachment that publishes to a stream from its parent stream.
      *
      * @param stream the stream
-     * @return the attachment, or empty if appends go there
+     * @return the attachment, or empty if the stream takes appends directly
      */
     public Optional<Attachment> feeding(Stream stream) {
         return attachments.stream()
@@ -256,11 +257,11 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
     }
 
     /**
-     * Refuses children that would make the streams no tree, together with what others declared.
+     * Checks that the stored and the declared children together keep the streams a tree.
      *
-     * @param declared children that are declared; what is stored of them already does no harm
-     * @throws dev.fanout.StartRefusedException if a stream would get a second parent, one that takes appends would get
-     *     a parent, or there would be a cycle
+     * @param declared the declared children, which may already be stored
+     * @throws dev.fanout.StartRefusedException if a stream would get a second parent, a stream that takes appends would
+     *     get a parent, or the streams would form a cycle
      */
     public void checkTree(List<Declaration.Child> declared) {
         new StreamLinks(this, declared).check();

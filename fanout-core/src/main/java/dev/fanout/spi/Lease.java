@@ -2,11 +2,11 @@
 package dev.fanout.spi;
 
 /**
- * Ownership of one resource by one node.
+ * A node's ownership of one resource.
  *
- * @param resource what is owned: {@code lane/<n>}, {@code child/<name>/<partition>}, {@code rebuild/<name>}
- *     or {@code retention}
- * @param node the owner
- * @param token the fencing token: whoever takes the resource next has a higher one
+ * @param resource the resource name: {@code lane/<n>}, {@code child/<name>/<partition>}, {@code rebuild/<name>} or
+ *     {@code retention}
+ * @param node the owner's node number
+ * @param token the fencing token; the next owner gets a higher one
  */
 public record Lease(String resource, long node, long token) {}

@@ -11,20 +11,21 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The nodes and what they own. No clock decides here: observers watch counters on their own monotonic clocks, and a
- * lease moves by compare-and-set on its token.
+ * Stores cluster membership and leases. Nothing depends on synchronized clocks: each node times the heartbeat counters
+ * of the others on its own monotonic clock, and a lease changes owner by compare-and-set on its fencing token.
  */
 public interface Leases {
 
     /**
-     * A node as stored.
+     * A stored node.
      *
-     * @param no its number, never used again
-     * @param name its name, for people
-     * @param heartbeat its counter
-     * @param leaseLength how long its counter must stand still before it counts as dead
-     * @param children the children that it can run, as {@code child@} those of whose store it can fill any copy, and as
-     *     {@code queue(function)} what instances of queues may filter by
+     * @param no the node number, never reused
+     * @param name a human-readable name
+     * @param heartbeat the heartbeat counter
+     * @param leaseLength how long the counter must stay unchanged before the node is presumed dead
+     * @param children the children that the node can run. An entry {@code child@} means that it can build any
+     *     generation of that child, and {@code queue(function)} that it has that filter function for the queue's
+     *     instances
      */
     record Node(long no, String name, long heartbeat, Duration leaseLength, Set<String> children) {
 
@@ -35,42 +36,46 @@ public interface Leases {
     }
 
     /**
-     * A lease as stored.
+     * A stored lease.
      *
-     * @param resource what is owned
-     * @param node the owner, also one whose ownership was ended by others and that may still be at it; empty when it was released
-     * @param token the highest token given so far
+     * @param resource the resource name
+     * @param node the owner, including one whose lease was revoked and that may still be working; empty if the lease
+     *     was released
+     * @param token the highest token issued so far
      */
     record Held(String resource, OptionalLong node, long token) {}
 
     /**
-     * A partition of a child in which something is asked for parked events.
+     * A partition of a child that has pending requeue or discard requests.
      *
-     * @param attachment the number of the child's attachment
-     * @param partition the partition of its stream
+     * @param attachment the child's attachment number
+     * @param partition the partition of the child's stream
      */
     record Asked(int attachment, int partition) {}
 
     /**
-     * A life of the database. Another begins when committed transactions may have been lost ({@link Attachments#restored}).
+     * An incarnation (database epoch). A new one starts when committed transactions may have been lost (see {@link
+     * Attachments#restored}).
      *
-     * @param no its number, from 0
-     * @param over whether the database shows that this is another life already, of which nothing is stored yet
+     * @param no the incarnation number, from 0
+     * @param over whether the database shows evidence of a restore that has not been recorded yet
      */
     record Incarnation(int no, boolean over) {}
 
     /**
-     * All nodes, leases, heads, streams and children, at one moment. MUST be of one snapshot: an attachment is begun under a lease
-     * of the same survey, and whoever changes it afterwards has raised the token that the taker compares.
+     * A snapshot of all nodes, leases, log heads, streams and children. MUST come from a single database snapshot: a
+     * node starts an attachment under a lease from the same survey, so any later change to the attachment increments
+     * the token that the node compares.
      *
      * @param nodes the nodes
-     * @param leases the leases taken so far; a resource that never was is absent, or has no owner and the token 0
-     * @param ended the resources whose ownership was ended by others, and whose owner has neither released nor taken them again: it may
-     *     still be in a call
-     * @param heads for each partition that holds records, the position behind its last
-     * @param layout the streams and the attached children
-     * @param asked where something is asked for parked events
-     * @param incarnation which life of the database it is
+     * @param leases the leases acquired so far; a resource that was never acquired is absent, or has no owner and token
+     *     0
+     * @param ended the resources whose lease was revoked and whose owner has neither released nor reacquired it; that
+     *     owner may still be in a call
+     * @param heads the position after the last record, for each partition that has records
+     * @param layout the streams and attached children
+     * @param asked the partitions with pending requeue or discard requests
+     * @param incarnation the current incarnation
      */
     record Survey(
             List<Node> nodes,
@@ -86,67 +91,69 @@ public interface Leases {
             nodes = List.copyOf(nodes);
             leases = List.copyOf(leases);
             ended = Set.copyOf(ended);
-            // in the order given: who acts on one after another acts alike in every process
+            // Keep the given order, so that iteration is the same in every process.
             heads = Collections.unmodifiableMap(new LinkedHashMap<>(heads));
             asked = Set.copyOf(asked);
         }
     }
 
     /**
-     * Adds a node.
+     * Registers a node.
      *
-     * @param name its name, for people
-     * @param leaseLength how long its counter must stand still before others may take its leases; in whole milliseconds, at most a day
-     * @param children the children that it can run
-     * @return its number, never used before
+     * @param name a human-readable name
+     * @param leaseLength how long the heartbeat counter must stay unchanged before other nodes may take over the node's
+     *     leases; in whole milliseconds, at most one day
+     * @param children the children that the node can run
+     * @return a new node number
      */
     long join(String name, Duration leaseLength, Set<String> children);
 
     /**
-     * Raises a node's counter. Runs apart from all other work, so that nothing can starve it.
+     * Increments a node's heartbeat counter. Runs isolated from all other work, so that it cannot be starved.
      *
-     * @param node which node
-     * @return false if others have removed the node: it must join again
+     * @param node the node number
+     * @return false if another node has removed this one, which must then join again
      */
     boolean beat(long node);
 
     /**
-     * Says what a node can run from now on. Runs apart from all other work, too: the next beat waits for it.
+     * Updates the children that a node can run. Also runs isolated from other work, because the next heartbeat waits
+     * for it.
      *
-     * @param node which node
-     * @param children the children that it can run
+     * @param node the node number
+     * @param children the children that the node can run
      */
     void knows(long node, Set<String> children);
 
     /**
-     * Reads everything, in one statement.
+     * Reads the cluster state in one statement.
      *
-     * @return the survey
+     * @return the snapshot
      */
     Survey survey();
 
     /**
-     * Takes a resource that is free, or whose owner is dead, by compare-and-set. Whatever still blocks it on behalf of
-     * a dead owner (a transaction that holds the lease row) is ended.
+     * Acquires a resource that is free or whose owner is dead, by compare-and-set. Terminates any transaction of a dead
+     * owner that still locks the lease row.
      *
-     * @param resource what to own
-     * @param seen the token last seen, 0 for a resource that never was taken
+     * @param resource the resource name
+     * @param seen the last token seen; 0 for a resource that was never acquired
      * @param node the new owner
-     * @return the lease with its new token; empty if another was first
+     * @return the lease with its new token, or empty if another node won
      */
     Optional<Lease> take(String resource, long seen, long node);
 
     /**
-     * Gives a resource back, at once free for others, and tells them.
+     * Releases a lease and notifies the other nodes, which can acquire it immediately.
      *
-     * @param lease what to give back; nothing happens if it has been taken since
+     * @param lease the lease; ignored if the resource has been acquired again since
      */
     void release(Lease lease);
 
     /**
-     * Removes a node: oneself at a graceful stop, or one that has long been dead.
+     * Removes a node: the caller's own during a graceful shutdown, or one that has been dead for a long time.
      *
-     * @param node which node
+     * @param node the node number
      */
     void remove(long node);
 }

@@ -5,41 +5,43 @@ import dev.fanout.StartRefusedException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 
-/** What no stream and no child may exceed, checked where things are declared and again where they are stored. */
+/** Limits on streams and children, checked at declaration and again when they are stored. */
 public final class Limits {
 
-    /** More children than this on one stream are refused: each costs a cursor per partition on some node. */
+    /** The maximum number of children of one stream. Each child costs one cursor per partition on some node. */
     public static final int CHILDREN = 108;
 
-    /** How much longer than the longest delay of its children a stream keeps its records: time to catch up. */
+    /**
+     * The minimum margin by which a stream's retention exceeds its children's longest delay, so that they can catch up.
+     */
     public static final Duration BEYOND_DELAY = Duration.ofHours(1);
 
-    /** How many lanes there can be, numbered from 0. */
+    /** The maximum number of lanes, which are numbered from 0. */
     public static final int LANES = 8;
 
     private Limits() {}
 
     /**
-     * Refuses too many children.
+     * Checks the number of children of a stream.
      *
      * @param stream the stream's name
-     * @param children how many would be attached to it
-     * @throws StartRefusedException if that is more than {@link #CHILDREN}
+     * @param children the number of children that would be attached
+     * @throws StartRefusedException if the number exceeds {@link #CHILDREN}
      */
     public static void checkChildren(String stream, long children) {
         if (children > CHILDREN) {
             throw new StartRefusedException("stream '" + stream + "' has " + children + " children; at most " + CHILDREN
-                    + " are allowed: detach one, or hang some on a child stream");
+                    + " are allowed: detach one, or move some to a child stream");
         }
     }
 
     /**
-     * Refuses another delay than the stored one.
+     * Checks that a child's declared delay matches the stored one.
      *
      * @param child the child's name
-     * @param declared what is declared
-     * @param stored what is stored
-     * @throws StartRefusedException if they differ by a microsecond or more
+     * @param declared the declared delay
+     * @param stored the stored delay
+     * @throws StartRefusedException if they differ at microsecond precision
      */
     public static void checkSameDelay(String child, Duration declared, Duration stored) {
         if (!stored(declared).equals(stored(stored))) {
@@ -50,19 +52,19 @@ public final class Limits {
         }
     }
 
-    /** Rounded up, as a store that counts microseconds does. */
+    /** Rounds up to microseconds, as the store does. */
     private static Duration stored(Duration delay) {
         return delay.plusNanos(999).truncatedTo(ChronoUnit.MICROS);
     }
 
     /**
-     * Refuses a retention below the floor.
+     * Checks that a stream's retention is at least a child's delay plus {@link #BEYOND_DELAY}.
      *
      * @param stream the stream's name
-     * @param retention how long it keeps its records
-     * @param child the child with a delay
-     * @param delay its delay; zero is never refused
-     * @throws StartRefusedException if the records could be gone before the child is through with them
+     * @param retention the stream's retention
+     * @param child the child's name
+     * @param delay the child's delay; zero is always accepted
+     * @throws StartRefusedException if records could be removed before the child has processed them
      */
     public static void checkRetention(String stream, Duration retention, String child, Duration delay) {
         Duration floor = delay.plus(BEYOND_DELAY);

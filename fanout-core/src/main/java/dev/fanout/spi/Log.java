@@ -7,14 +7,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The published streams. */
+/** Reads the published records of streams. */
 public interface Log {
 
     /**
-     * Records, and when there will be more.
+     * A batch of records.
      *
-     * @param records records in order, dense but where some were removed
-     * @param dueIn where the record behind these is there and not due yet, how long it takes by the database's clock
+     * @param records the records in position order, contiguous except where records were removed
+     * @param dueIn the time until the next record is due, by the database clock; present only if that record exists and
+     *     is not due yet
      */
     record Slab(List<LogRecord> records, Optional<Duration> dueIn) {
 
@@ -25,25 +26,25 @@ public interface Log {
     }
 
     /**
-     * Reads records in order, in one statement. A record is due when it was published at least {@code delay} before the
-     * database's clock; the first that is not due proves that none behind it is.
+     * Reads records in order, in one statement. A record is due once it is at least {@code delay} old by the database
+     * clock. If a record is not due, no later record is.
      *
-     * @param partition which partition
-     * @param from the first position wanted
-     * @param limit how many records at the most
-     * @param bytes how many bytes of payload and headers at the most; the first record comes in any case
-     * @param delay how old a record must be; zero for as it comes
-     * @return the records from the first kept position at or behind {@code from}, as far as they are due
-     * @throws UnreadableException if so much can't be read at once
+     * @param partition the partition
+     * @param from the first position to read
+     * @param limit the maximum number of records
+     * @param bytes the maximum size of payloads and headers; the first record is always returned
+     * @param delay the minimum age of a record; zero for no delay
+     * @return the due records, starting at the first retained position at or after {@code from}
+     * @throws UnreadableException if the result is too large to read at once
      */
     Slab read(StreamPartition partition, long from, int limit, long bytes, Duration delay);
 
     /**
-     * Reads one event of an entity's history, published or not.
+     * Reads one event from an entity's history, whether or not it is published.
      *
-     * @param entity which entity
-     * @param version which version
-     * @return the event, if it is committed
+     * @param entity the entity
+     * @param version the event's version
+     * @return the event, or empty if no such event is committed
      */
     Optional<Event> event(EntityRef entity, long version);
 }

@@ -5,20 +5,20 @@ import dev.fanout.Event;
 import java.time.Instant;
 
 /**
- * One published event at its place.
+ * A published event and its position in the log.
  *
- * @param position the place within the partition, dense from 0
- * @param committedAt when it was published, by the database's clock, never falling within a partition
- * @param entityNo the store's number of the entity
- * @param size the payload's size in bytes, for budgets
+ * @param position the position in the partition, contiguous from 0
+ * @param committedAt the publication time by the database clock; never decreases within a partition
+ * @param entityNo the entity number in the store
+ * @param size the payload size in bytes, for memory budgets
  * @param event the event
  */
 public record LogRecord(long position, Instant committedAt, long entityNo, int size, Event event) {
 
     /**
-     * Returns the record as a rebuild delivers it.
+     * Returns this record as a rebuild delivers it.
      *
-     * @return the record, whose event is {@link Event#replayed()}
+     * @return a copy whose event is marked as {@link Event#replayed()}
      */
     public LogRecord asReplayed() {
         return new LogRecord(position, committedAt, entityNo, size, event.asReplayed());

@@ -5,25 +5,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The relay's side of the store: from the outbox to the log. */
+/** Moves events from the outbox to the log on behalf of the relay. */
 public interface Outbox {
 
     /**
-     * What a relay asks for.
+     * The parameters of one poll by a relay.
      *
      * @param lease the lane's lease
      * @param lane the lane
-     * @param frontier how far the lane has been published; stored, for a new leader, if this look publishes anything
-     * @param full whether to look at the whole outbox instead of only beyond the frontier (the backstop)
-     * @param expected whether there is reason to expect rows: somebody told of them, or the last look left some. Without, a
-     *     store may first look whether there are any, if that costs it less than to publish none
-     * @param limit how many rows at the most
-     * @param bytes how many bytes of payload and headers to return at the most; the events from the first one that exceeds them
-     *     are published all the same
-     * @param withEvents whether to return the events, for cursors of this node that wait for them
-     * @param tails for each partition that the relay remembers, the position behind its last record: what the log
-     *     must agree with
-     * @param announce whether to tell other nodes that there is something to read
+     * @param frontier the lane's current frontier; stored for the next leader if this poll publishes anything
+     * @param full whether to scan the whole outbox, as a backstop, instead of only the rows beyond the frontier
+     * @param expected whether rows are likely, because a notification arrived or the last poll left some. If false, the
+     *     store may first check for rows when that is cheaper than an empty publication
+     * @param limit the maximum number of rows
+     * @param bytes the maximum size of the payloads and headers to return; events beyond it are published but not
+     *     returned
+     * @param withEvents whether to return the events, for cursors on this node that are waiting for them
+     * @param tails the position after the last record, for each partition that the relay has cached; the log must be
+     *     consistent with these
+     * @param announce whether to notify other nodes of the new records
      */
     record Request(
             Lease lease,
@@ -44,24 +44,24 @@ public interface Outbox {
     }
 
     /**
-     * One row that was published.
+     * A published outbox row.
      *
-     * @param id its outbox id
-     * @param at its partition
-     * @param position its position there
-     * @param record the record; empty where it was not asked for, or beyond the byte limit
+     * @param id the outbox id
+     * @param at the partition
+     * @param position the position in the partition
+     * @param record the record; empty if it was not requested or is beyond the byte limit
      */
     record Placed(long id, StreamPartition at, long position, Optional<LogRecord> record) {}
 
     /**
-     * What one look found and published, all seen by one snapshot.
+     * The result of one poll, read from a single snapshot.
      *
-     * @param placed the rows by ascending id, empty if there were none
-     * @param running the lowest transaction id that was still running in the snapshot: all below have ended
-     * @param next a transaction id above every one that was given out before the look; meaningful only if rows were
-     *     placed. In PostgreSQL it is the publication's own id, drawn after its snapshot, and not the snapshot's
-     *     {@code xmax}: that is only the highest id that has <em>ended</em>, plus one, and an append that still runs
-     *     may be above it
+     * @param placed the published rows by ascending id; empty if there were none
+     * @param running the lowest transaction id still running in the snapshot; all lower ones have ended
+     * @param next a transaction id higher than every id assigned before the poll; meaningful only if rows were
+     *     published. In PostgreSQL this is the publishing transaction's own id, assigned after its snapshot. The
+     *     snapshot's {@code xmax} would be wrong: it is the highest <em>ended</em> id plus one, and a running append
+     *     may have a higher id
      */
     record Publication(List<Placed> placed, long running, long next) {
 
@@ -72,42 +72,43 @@ public interface Outbox {
     }
 
     /**
-     * Moves visible rows of the lane, by ascending id, from the outbox to the ends of their partitions. One statement,
-     * one snapshot, one transaction, committed only if the lease's token is still the highest.
+     * Moves a lane's visible rows, by ascending id, from the outbox to the ends of their partitions. Uses one
+     * statement, one snapshot and one transaction, and commits only if the lease's token is still the highest.
      *
-     * @param request what to publish
-     * @return what was published, durable once a later synchronous commit is
-     * @throws FencedException if the lease was taken by another; nothing was published
-     * @throws ForgottenException if the log's tail is below what the relay remembers; nothing was published
-     * @throws UnreadableException if the events that were asked for can't be read; something may have been published
+     * @param request the parameters of the poll
+     * @return the publication, which becomes durable with the next synchronous commit
+     * @throws FencedException if another node has acquired the lease; nothing is published
+     * @throws ForgottenException if a partition ends before the relay's cached tail; nothing is published
+     * @throws UnreadableException if the requested events cannot be read; rows may have been published
      */
     Publication publish(Request request);
 
     /**
-     * Stores how far a lane has been published, for a new leader. A publication stores what was known before it.
+     * Stores a lane's frontier for the next leader. {@link #publish} stores only the frontier from before its own rows.
      *
      * @param lease the lane's lease
      * @param lane the lane
-     * @param frontier how far it has been published
-     * @param tails where the partitions end in the caller's memory
-     * @throws FencedException if another owns the lane; nothing was stored
-     * @throws ForgottenException if a partition ends before its tail: the database has lost publications; nothing was stored
+     * @param frontier the frontier to store
+     * @param tails the caller's cached end position of each partition
+     * @throws FencedException if another node owns the lane; nothing is stored
+     * @throws ForgottenException if a partition ends before its cached tail because the database has lost publications;
+     *     nothing is stored
      */
     void keep(Lease lease, int lane, Frontier frontier, Map<StreamPartition, Long> tails);
 
     /**
-     * Reads the newest stored frontier of a lane.
+     * Reads the latest stored frontier of a lane.
      *
      * @param lane the lane
-     * @return the frontier, {@link Frontier#START} if there is none
+     * @return the frontier, or {@link Frontier#START} if there is none
      */
     Frontier frontier(int lane);
 
     /**
-     * Counts the rows that wait in a lane's outbox, one by one: what tests hold a store against. An engine reads {@link Distances}.
+     * Counts a lane's unpublished rows exactly. Intended for tests; the engine uses {@link Distances}.
      *
      * @param lane the lane
-     * @return how many
+     * @return the number of rows
      */
     long waiting(int lane);
 }

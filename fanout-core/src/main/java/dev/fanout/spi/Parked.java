@@ -7,78 +7,80 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The events that are set aside, read by the owner of their partition, and what people ask to become of them. Only the
- * owner changes them, by its {@link Cursors.Advance}, so that a requeue can't race with parking.
+ * Reads parked (dead-lettered) events and stores operators' requests to requeue or discard them. Only the partition's
+ * owner changes parked events, through {@link Cursors.Advance}, so a requeue cannot race with parking.
  */
 public interface Parked {
 
-    /** What people may ask for. */
+    /** The action that an operator requests. */
     enum Wish {
-        /** Deliver again what is parked, in order. */
+        /** Redeliver the parked events in order. */
         REQUEUE,
-        /** Give up what is parked. */
+        /** Discard the parked events. */
         DISCARD
     }
 
     /**
-     * What was asked for one entity.
+     * A pending request for one entity.
      *
-     * @param entityNo which entity
-     * @param entity its name
-     * @param wish what to do
-     * @param upTo the highest version that was parked when it was asked: what comes later was not meant
-     * @param asks how often something has been asked for it since it was parked, 1 at first: tells a request from a later one
+     * @param entityNo the entity number
+     * @param entity the entity
+     * @param wish the requested action
+     * @param upTo the highest version that was parked at the time of the request; later versions are not covered
+     * @param asks the number of requests since the entity was parked, from 1; distinguishes this request from a later
+     *     one
      */
     record Request(long entityNo, EntityRef entity, Wish wish, long upTo, int asks) {}
 
     /**
-     * Reads what is asked for in a partition of a child.
+     * Reads the pending requests in one partition of a child.
      *
      * @param attachment the child's attachment
      * @param partition the partition of the stream
-     * @param limit how many entities at the most
-     * @return the requests, the oldest first
+     * @param limit the maximum number of entities
+     * @return the requests, oldest first
      */
     List<Request> requests(Layout.Attachment attachment, int partition, int limit);
 
     /**
-     * Reads parked events of an entity in version order, in one statement.
+     * Reads the parked events of an entity in version order, in one statement.
      *
      * @param attachment the child's attachment
-     * @param entityNo which entity
-     * @param limit how many at the most
-     * @param bytes how many bytes of payload at the most; the first event comes in any case
-     * @return the events at the positions that they had, each a replay if it was one
+     * @param entityNo the entity number
+     * @param limit the maximum number of events
+     * @param bytes the maximum size of payloads; the first event is always returned
+     * @return the events, with their original positions and replay flags
      */
     List<LogRecord> events(Layout.Attachment attachment, long entityNo, int limit, long bytes);
 
     /**
-     * Counts the events of a partition that are parked at positions: they are not lost when the log has lost them.
+     * Counts the parked events in a range of positions. These events do not count as lost when retention removes them
+     * from the log.
      *
      * @param attachment the child's attachment
      * @param partition the partition of the stream
-     * @param from the first position
-     * @param to the position behind the last one
-     * @return how many
+     * @param from the first position, inclusive
+     * @param to the end position, exclusive
+     * @return the number of events
      */
     long count(Layout.Attachment attachment, int partition, long from, long to);
 
     /**
-     * Asks for something, of whichever node owns the partitions, and tells the nodes.
+     * Stores a request for the partitions' owners to execute, and notifies the nodes.
      *
      * @param attachment the child's attachment
-     * @param entity which entity; empty for all that are parked
-     * @param wish what to do
-     * @return how many entities it concerns
+     * @param entity the entity; empty for all parked entities
+     * @param wish the requested action
+     * @return the number of entities affected
      */
     long request(Layout.Attachment attachment, Optional<EntityRef> entity, Wish wish);
 
     /**
-     * Lists entities that are set aside.
+     * Lists parked entities.
      *
      * @param attachment the child's attachment
-     * @param limit how many at the most
-     * @return the entities, those parked longest first
+     * @param limit the maximum number of entities
+     * @return the entities, longest parked first
      */
     List<ParkedEntity> list(Layout.Attachment attachment, int limit);
 }

@@ -9,47 +9,46 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Time, threads and randomness, handed to an engine that has none of its own. Safe for use by many threads. */
+/** Supplies the clock, threads and randomness; the engine has none of its own. Implementations are thread-safe. */
 public interface Platform {
 
     /**
      * Reads a monotonic clock.
      *
-     * @return nanoseconds since some fixed moment
+     * @return nanoseconds since an arbitrary fixed origin
      */
     long nanoTime();
 
     /**
-     * Runs a task soon, on some thread. A task may block in the store or in a projection.
+     * Runs a task asynchronously. The task may block in the store or in a projection.
      *
-     * @param task what to run
+     * @param task the task
      */
     void execute(Runnable task);
 
     /**
-     * Runs tasks, several at a time, and waits for all of them. They begin in the order given, on threads that may include
-     * the caller's.
+     * Runs tasks concurrently and waits for all of them. Tasks start in list order, and may run on the calling thread.
      *
-     * @param tasks what to run; a task does not throw
-     * @param atOnce how many at a time, at the most
+     * @param tasks the tasks, which must not throw
+     * @param atOnce the maximum number of tasks running at a time
      */
     void executeAll(List<Runnable> tasks, int atOnce);
 
     /**
-     * Runs a task after a while, on some thread. The task is short: it only hands on.
+     * Runs a task after a delay. The task must be short and hand any real work to another thread.
      *
-     * @param delay how long to wait
-     * @param task what to run
-     * @return a way to call it off
+     * @param delay the delay
+     * @param task the task
+     * @return a handle that cancels the task
      */
     Timer schedule(Duration delay, Runnable task);
 
     /**
-     * Waits for what another task brings about. Not for use within a step, which would hold its thread.
+     * Waits for a future to complete. Must not be called from a worker's step, because it blocks the thread.
      *
-     * @param end what to wait for; ended is what has failed, too
-     * @param nanos how many nanoseconds to wait at the most; an interrupt ends it early, with the thread's flag set
-     * @return whether it has ended
+     * @param end the future; failure and cancellation count as completion
+     * @param nanos the timeout in nanoseconds; an interrupt ends the wait early and leaves the interrupt flag set
+     * @return whether the future has completed
      */
     default boolean await(Future<?> end, long nanos) {
         try {
@@ -63,33 +62,34 @@ public interface Platform {
     }
 
     /**
-     * Returns whether the calling thread is one of the platform's own, so that what it waits for may wait for it.
+     * Returns whether the calling thread belongs to the platform. Such a thread can deadlock if it waits for the
+     * engine.
      *
-     * @return true for code that the engine is calling
+     * @return true in code that the engine is calling
      */
     default boolean isInside() {
         return false;
     }
 
     /**
-     * Draws a number that no other process draws.
+     * Returns a random number, independent of those generated in other processes.
      *
      * @return 64 random bits
      */
     long random();
 
     /**
-     * Ends the threads, waiting for running tasks.
+     * Stops the threads and waits for running tasks.
      *
-     * @param timeout how long to wait at the most
-     * @return whether all tasks had ended in time
+     * @param timeout the maximum time to wait
+     * @return whether all tasks finished in time
      */
     boolean shutdown(Duration timeout);
 
-    /** A task that has been scheduled. */
+    /** A handle to a scheduled task. */
     interface Timer {
 
-        /** Calls the task off, if it has not begun. */
+        /** Cancels the task if it has not started. */
         void cancel();
     }
 }

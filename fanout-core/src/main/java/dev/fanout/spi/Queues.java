@@ -12,34 +12,36 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The instances of queues, and what is put into their lines. Items are written by the cursor's own step ({@link Cursors.Advance}).
- *
- * <p>An instance is either with its queue's cursor, and then gets what that examines, or <em>behind</em> in a partition, with a
- * position of its own.
+ * Stores the instances of queues and their enqueue state. Items are written with the cursor's checkpoint ({@link
+ * Cursors.Advance}).
+ * <p>In each partition, an instance either follows the queue's cursor and receives the records that it examines, or is
+ * <em>behind</em> and has its own position.
  */
 public interface Queues {
 
     /**
-     * An instance to be stored.
+     * An instance to store.
      *
-     * @param spec its description
-     * @param config its config as JSON, null for none
+     * @param spec the instance's specification
+     * @param config the instance's configuration as JSON; null for none
      */
     record Registration(InstanceSpec spec, @Nullable String config) {}
 
     /**
-     * What the fan-out needs to know of an instance.
+     * The data that the engine needs to enqueue events for an instance.
      *
-     * @param no its number, never given again; among the instances of a queue, one that became visible later has a higher one
-     * @param change the number of its last change, higher than that of every change of the queue that became visible before
-     * @param removed whether it is gone
-     * @param late whether it began behind the queue's cursor
-     * @param tenant whose instance it is
-     * @param id which one
-     * @param depthLimit how many items may wait
-     * @param filter its filter as JSON
-     * @param function the name of its function, null for none
-     * @param config what that is made from, as JSON; null for none
+     * @param no the instance number, never reused; within a queue, numbers increase in the order in which instances
+     *     become visible
+     * @param change the number of the instance's last change; within a queue, numbers increase in the order in which
+     *     changes become visible
+     * @param removed whether the instance was removed
+     * @param late whether the instance started behind the queue's cursor
+     * @param tenant the instance's tenant
+     * @param id the instance id
+     * @param depthLimit the maximum number of waiting items
+     * @param filter the declarative filter as JSON
+     * @param function the name of the filter function; null for none
+     * @param config the filter function's configuration as JSON; null for none
      */
     record Subscription(
             long no,
@@ -54,24 +56,24 @@ public interface Queues {
             @Nullable String config) {}
 
     /**
-     * An event for an instance.
+     * An event to enqueue for an instance.
      *
-     * @param instance the instance's number
-     * @param position the event's position in the partition of the step
-     * @param entityNo the event's entity
+     * @param instance the instance number
+     * @param position the event's position in the checkpoint's partition
+     * @param entityNo the event's entity number
      * @param version the event's version
      */
     record Item(long instance, long position, long entityNo, long version) {}
 
     /**
-     * An instance that is not where its queue's cursor is.
+     * An instance that lags behind its queue's cursor.
      *
-     * @param instance the instance's number
-     * @param position the first position that it has not got
-     * @param state why: never {@link State#FLOWING} or {@link State#PARKED}
-     * @param change the number of the instance's last change as it was then
-     * @param attempts how often its function has failed for all that it was shown
-     * @param cause with what; null where it has not
+     * @param instance the instance number
+     * @param position the first position that the instance has not received
+     * @param state the reason; never {@link State#FLOWING} or {@link State#PARKED}
+     * @param change the number of the instance's last change when this state was recorded
+     * @param attempts how often the filter function has failed on all events passed to it
+     * @param cause the filter function's error; null if it has not failed
      */
     record Behind(
             long instance,
@@ -81,26 +83,26 @@ public interface Queues {
             int attempts,
             @Nullable String cause) {
 
-        /** Cuts the cause down to what can be stored. */
+        /** Sanitizes and truncates the cause for storage. */
         public Behind {
             cause = cause == null ? null : Causes.storable(cause);
         }
     }
 
     /**
-     * What a step of a queue's cursor writes besides.
+     * The changes to instance queues that are written with a queue's checkpoint.
      *
-     * @param items what is put into lines, in log order. The store leaves out what an instance has got before, what is older than
-     *     an event of the same entity that it has got, and what is for an instance that was removed
-     * @param behind instances that are behind now, or still are elsewhere
-     * @param joined instances that are where the cursor is from this step on
-     * @param blocks what changes of entities that are blocked for instances
-     * @param lost how many more records instances have missed, by their numbers
+     * @param items the items to enqueue, in log order. The store skips an item if the instance has already received
+     *     that event or a later one of the same entity, or if the instance was removed
+     * @param behind instances that have fallen behind, or are still behind at a new position
+     * @param joined instances that follow the cursor from this checkpoint on
+     * @param blocks the changes to blocked entities
+     * @param lost the number of additional records missed, by instance number
      */
     record Enqueued(
             List<Item> items, List<Behind> behind, Set<Long> joined, Blocks.Changes blocks, Map<Long, Long> lost) {
 
-        /** Nothing. */
+        /** No changes. */
         public static final Enqueued NONE = new Enqueued(List.of(), List.of(), Set.of());
 
         /** Copies the collections. */
@@ -112,11 +114,11 @@ public interface Queues {
         }
 
         /**
-         * Makes a step in which no function failed and nothing was lost.
+         * Creates changes with no filter failures and no lost records.
          *
-         * @param items what is put into lines
+         * @param items the items to enqueue
          * @param behind instances that are behind
-         * @param joined instances that join the cursor
+         * @param joined instances that have caught up with the cursor
          */
         public Enqueued(List<Item> items, List<Behind> behind, Set<Long> joined) {
             this(items, behind, joined, Blocks.Changes.NONE, Map.of());
@@ -125,7 +127,7 @@ public interface Queues {
         /**
          * Returns whether there is nothing to write.
          *
-         * @return true if all are empty
+         * @return true if all components are empty
          */
         public boolean isEmpty() {
             return equals(NONE);
@@ -133,22 +135,23 @@ public interface Queues {
     }
 
     /**
-     * Stores instances, new or changed, in one transaction.
+     * Creates or updates instances in one transaction.
      *
      * @param queue the queue's name
      * @param instances the instances, each at most once
-     * @return how many are new; empty if no queue of the name is attached
-     * @throws dev.fanout.RecordsRemovedException if one can't start where it was to; nothing was stored
+     * @return the number of new instances, or empty if no queue with this name is attached
+     * @throws dev.fanout.RecordsRemovedException if the records at an instance's start position have been removed;
+     *     nothing is stored
      */
     OptionalInt register(String queue, List<Registration> instances);
 
     /**
-     * Removes an instance. What waits for it is swept away later.
+     * Removes an instance. A later sweep removes its waiting items.
      *
      * @param queue the queue's name
-     * @param tenant whose instance
-     * @param id which one
-     * @return false if there is none, or no queue of the name is attached
+     * @param tenant the instance's tenant
+     * @param id the instance id
+     * @return false if the instance does not exist, or no queue with this name is attached
      */
     boolean remove(String queue, String tenant, String id);
 
@@ -156,60 +159,61 @@ public interface Queues {
      * Lists a tenant's instances.
      *
      * @param queue the queue's name
-     * @param tenant whose instances
-     * @param limit how many at the most
-     * @return the instances by id
+     * @param tenant the tenant
+     * @param limit the maximum number of instances
+     * @return the instances, sorted by id
      */
     List<Instance> list(String queue, String tenant, int limit);
 
     /**
-     * Reads which functions are in use.
+     * Reads which filter functions instances use.
      *
-     * @return their names, by the name of the queue whose instances filter by them
+     * @return the function names, by queue name
      */
     Map<String, Set<String>> functions();
 
     /**
-     * Reads instances that were registered, changed or removed.
+     * Reads the instances that were registered, changed or removed since a given change.
      *
      * @param queue the queue's name
-     * @param since the number of the last change that is known, 0 for none
-     * @param limit how many at the most
-     * @return the instances as they are now, by the number of their last change
+     * @param since the number of the last known change; 0 for none
+     * @param limit the maximum number of instances
+     * @return the current state of the instances, sorted by change number
      */
     List<Subscription> changes(String queue, long since, int limit);
 
     /**
-     * Reads which instances are behind.
+     * Reads the instances that are behind in a partition.
      *
      * @param attachment the queue's attachment
-     * @param partition the partition of its stream
+     * @param partition the partition of the queue's stream
      * @return the instances
      */
     List<Behind> behind(Layout.Attachment attachment, int partition);
 
     /**
-     * Reads how far any owner of a queue's partition can have come, also ahead of its cursor.
+     * Reads the furthest position that any owner of a queue's partition can have reached, including deliveries ahead of
+     * the cursor.
      *
      * @param attachment the queue's attachment
-     * @param partition the partition of its stream
-     * @return the position behind the last record that is due
+     * @param partition the partition of the queue's stream
+     * @return the position after the last due record
      */
     long horizon(Layout.Attachment attachment, int partition);
 
     /**
-     * Counts what waits.
+     * Counts waiting items.
      *
-     * @param instances the instances' numbers
-     * @param atMost how far to count
-     * @return how many items wait for each of them
+     * @param instances the instance numbers
+     * @param atMost the cap on each count
+     * @return the counts, by instance number
      */
     Map<Long, Integer> depths(Collection<Long> instances, int atMost);
 
     /**
-     * Returns the entities that are blocked for instances.
+     * Returns the operations on entities that are blocked for instances.
      *
-     * @return access to them
+     * @return the operations
      */
     Blocks blocks();
 }

@@ -3,35 +3,36 @@ package dev.fanout.spi;
 
 import java.time.Instant;
 
-/** Removes published records that are older than their stream keeps them. */
+/** Removes published records that are older than their stream's retention. */
 public interface Retention {
 
     /**
-     * Reads the clock that records are timed by.
+     * Reads the clock that timestamps records.
      *
-     * @return the database's time
+     * @return the database's current time
      */
     Instant now();
 
     /**
-     * A batch that was removed.
+     * The result of removing one batch.
      *
-     * @param records how many records
-     * @param next the position of the oldest record that is known to be kept: where the next batch begins
+     * @param records the number of records removed
+     * @param next the position of the oldest record known to be retained, where the next batch starts
      */
     record Batch(long records, long next) {}
 
     /**
-     * Removes the oldest records of a partition in position order, up to the first that is not old enough, and never the last
-     * one: the partition's head is read from it. Locks nothing but the rows that it removes, and waits for nobody.
+     * Removes the oldest records of a partition in position order, and stops at the first that has not expired. Always
+     * keeps the last record, because the partition's head is read from it. Locks only the rows that it removes, and
+     * never waits for a lock.
      *
-     * @param lease the lease of the janitor
-     * @param partition which partition
-     * @param from a position below which nothing is kept any more, as far as known; 0 where nothing is
-     * @param before records published at or after this moment are kept
-     * @param limit how many records at the most
-     * @return what was removed
-     * @throws FencedException if the lease was taken by another; nothing was removed
+     * @param lease the retention lease
+     * @param partition the partition
+     * @param from a position below which all records are known to be removed; 0 if unknown
+     * @param before the cutoff; records published at or after this time are kept
+     * @param limit the maximum number of records
+     * @return the result
+     * @throws FencedException if another node has acquired the lease; nothing is removed
      */
     Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit);
 }

@@ -2,154 +2,159 @@
 package dev.fanout.spi;
 
 /**
- * A place that keeps entities, events, outbox, log and ledgers. Safe for use by many threads.
+ * The storage backend for entities, events, the outbox, the log and checkpoints. Implementations are thread-safe.
  *
- * @param <T> the transaction handle of the application
+ * @param <T> the application's transaction handle
  */
 public interface Store<T> extends AutoCloseable {
 
     /**
-     * Returns time, threads and randomness for an engine on this store.
+     * Returns the clock, threads and randomness for an engine on this store.
      *
-     * @return the platform, the same each time
+     * @return the same instance on every call
      */
     Platform platform();
 
     /**
-     * Takes the store for an engine. Its threads, connections and wakes serve one, and are closed with it.
+     * Reserves the store for one engine. The store's threads, connections and notifications serve only that engine and
+     * close with it.
      *
-     * @throws dev.fanout.StartRefusedException if another engine has it
+     * @throws dev.fanout.StartRefusedException if another engine already uses the store
      */
     void take();
 
     /**
-     * Brings the schema up, stores what is new of the declaration, and attaches children that are new. Safe to race
-     * with other processes and to repeat.
+     * Migrates the schema, stores the new parts of the declaration and attaches new children. Idempotent, and safe to
+     * call from several processes at once.
      *
-     * @param declaration what this process declares
-     * @return what the store holds now, including what other processes declared
-     * @throws dev.fanout.StartRefusedException if it can't be, and waiting does not help
-     * @throws dev.fanout.StoreUnavailableException if the database can't be reached
+     * @param declaration this process's declaration
+     * @return the stored layout, including what other processes declared
+     * @throws dev.fanout.StartRefusedException if the store cannot be opened and a retry would not help
+     * @throws dev.fanout.StoreUnavailableException if the database is unreachable
      */
     Layout open(Declaration declaration);
 
     /**
-     * Checks that this process may run relay and cursors, and not only append. Comes before the first lease.
+     * Checks that this process has the privileges to run the relay and cursors, in addition to appending. The engine
+     * calls this before it acquires its first lease.
      *
-     * @throws dev.fanout.StartRefusedException if it lacks a right, with the remedy
-     * @throws dev.fanout.StoreUnavailableException if the database can't be reached
+     * @throws dev.fanout.StartRefusedException if a privilege is missing; the message names the remedy
+     * @throws dev.fanout.StoreUnavailableException if the database is unreachable
      */
     void checkMayRun();
 
     /**
-     * Returns the application's side: appends within its transactions.
+     * Returns the operations that append in the application's transactions.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Appends<T> appends();
 
     /**
-     * Runs the reset of a transactional projection in a transaction, and commits it. The default uses {@link Appends#inTransaction}.
+     * Runs the reset of a transactional projection in a transaction, and commits it. The default uses {@link
+     * Appends#inTransaction}.
      *
      * @param reset empties the projection's tables
-     * @throws Exception what the reset threw; the transaction is then rolled back
+     * @throws Exception if the reset throws; the transaction is then rolled back
      */
     default void resetProjection(Appends.Work<T, ?> reset) throws Exception {
         appends().inTransaction(reset);
     }
 
     /**
-     * Returns the relay's side: from the outbox to the log.
+     * Returns the operations that move events from the outbox to the log.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Outbox outbox();
 
     /**
-     * Returns the published streams.
+     * Returns the operations that read published records.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Log log();
 
     /**
-     * Returns what was published by tenant.
+     * Returns the operations that read published events by tenant.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Tenants tenants();
 
     /**
-     * Returns the children's cursors and gates.
+     * Returns the operations on cursors and gates.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Cursors<T> cursors();
 
     /**
-     * Returns the events that are set aside.
+     * Returns the operations on parked events.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Parked parked();
 
     /**
-     * Returns the way children come and go.
+     * Returns the operations that attach, pause and detach children.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Attachments attachments();
 
     /**
-     * Returns the way old records go.
+     * Returns the operations that remove expired records.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Retention retention();
 
     /**
-     * Returns how far everything is.
+     * Returns the operations that measure lag.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Distances distances();
 
     /**
-     * Returns the instances of queues.
+     * Returns the operations on queue instances.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Queues queues();
 
     /**
-     * Returns what waits for them, for consumers.
+     * Returns the operations that claim and settle queued items.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Claims claims();
 
     /**
-     * Returns the events of all entities, and the rebuilds that read them.
+     * Returns the operations on event history and rebuilds.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     History history();
 
     /**
-     * Returns the nodes and what they own.
+     * Returns the operations on nodes and leases.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Leases leases();
 
     /**
-     * Returns the wake-ups.
+     * Returns the operations that send and receive notifications.
      *
-     * @return the same each time
+     * @return the same instance on every call
      */
     Wakes wakes();
 
-    /** Closes every connection and thread that the store made. A data source handed in by the application stays open. */
+    /**
+     * Closes all connections and threads that the store created. A data source supplied by the application stays open.
+     */
     @Override
     void close();
 }

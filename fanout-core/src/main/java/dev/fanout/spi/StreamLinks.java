@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** The links from parent to child stream, declared here and stored by whomever. */
+/** Checks that the declared and stored links from parent to child streams form a tree. */
 final class StreamLinks {
 
     private final Layout stored;
@@ -66,7 +66,7 @@ final class StreamLinks {
             if (at.equals(child.target())) {
                 Collections.reverse(path);
                 throw new StartRefusedException("streams form a cycle with what is stored: " + String.join(" -> ", path)
-                        + "; a record would go round for ever: streams form a tree");
+                        + "; a record would be forwarded endlessly: streams form a tree");
             }
         }
     }

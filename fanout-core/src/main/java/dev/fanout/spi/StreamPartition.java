@@ -2,9 +2,9 @@
 package dev.fanout.spi;
 
 /**
- * One slice of one stream.
+ * Identifies one partition of a stream.
  *
- * @param stream the stream's number
- * @param partition the slice, from 0
+ * @param stream the stream number
+ * @param partition the partition, from 0
  */
 public record StreamPartition(int stream, int partition) {}

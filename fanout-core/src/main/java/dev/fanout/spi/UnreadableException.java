@@ -4,18 +4,18 @@ package dev.fanout.spi;
 import dev.fanout.FanoutException;
 
 /**
- * What is stored was asked for, and can't be read: it is more than the database gives out at once, or than this process
- * holds. Less of it may be readable. Limits at the append are there so that this does not happen.
+ * Thrown when a result is larger than the database can return at once or than this process can hold in memory. A
+ * smaller read may succeed. The size limits on appends exist to prevent this.
  */
 public final class UnreadableException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * Makes one.
+     * Creates the exception.
      *
-     * @param message what was read
-     * @param cause why it can't be
+     * @param message a description of the read
+     * @param cause the underlying failure
      */
     public UnreadableException(String message, Throwable cause) {
         super(message, cause);

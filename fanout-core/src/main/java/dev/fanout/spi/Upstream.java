@@ -15,20 +15,22 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Who publishes on the way of events to a child. Nothing is rebuilt below one that is detached: he may be attached again and bring what the
- * child has not had, which a rebuild would have brought as old by then.
+ * Finds the upstream children that forward events to a child's stream. A child cannot be rebuilt while an upstream
+ * child is detached. If that child were attached again, it could forward new events that the rebuild had already
+ * delivered as replays.
  */
 public final class Upstream {
 
     private Upstream() {}
 
     /**
-     * Refuses to rebuild a child while somebody on its way is detached, and one that is no projection: who asks may know it as it was
-     * attached before.
+     * Checks that a child is a projection and that no upstream child is detached. The kind is checked here because the
+     * caller may know only an earlier attachment of the child.
      *
      * @param child the child
-     * @param all all children, those that were detached too
-     * @throws StartRefusedException naming the one that is to be attached first, or the kind
+     * @param all all children, including detached ones
+     * @throws StartRefusedException if the child cannot be rebuilt; the message names its kind or the child to attach
+     *     first
      */
     public static void checkRebuildable(Layout.Attachment child, List<Stored> all) {
         if (child.target().isPresent() || child.kind().equals(Kind.QUEUE.name())) {
@@ -46,11 +48,11 @@ public final class Upstream {
     }
 
     /**
-     * Finds the children whose events come by another, at any depth: their rebuilds end when that is detached.
+     * Finds the children downstream of a child, at any depth. Detaching the child cancels their rebuilds.
      *
-     * @param child the other's name
-     * @param all all children, those that were detached too
-     * @return the names of those that are attached
+     * @param child the upstream child's name
+     * @param all all children, including detached ones
+     * @return the names of the attached downstream children
      */
     public static List<String> below(String child, List<Stored> all) {
         return all.stream()
@@ -63,11 +65,12 @@ public final class Upstream {
     }
 
     /**
-     * Finds the streams that a child's events were appended to: its own, or those that feed it, or did so by children that are detached.
+     * Finds the root streams that a child's events were appended to: its own stream, or the streams that feed it,
+     * including through detached children.
      *
      * @param child the child
-     * @param all all children, those that were detached too
-     * @return the numbers of the streams
+     * @param all all children, including detached ones
+     * @return the stream numbers
      */
     public static Set<Integer> roots(Layout.Attachment child, List<Stored> all) {
         Set<Integer> seen = new LinkedHashSet<>(Set.of(child.stream()));
@@ -88,7 +91,7 @@ public final class Upstream {
         return roots;
     }
 
-    /** From the child upwards. Links of different times may form a cycle, if one of them is detached. */
+    /** Lists upstream children, nearest first. Detached and current links may together form a cycle. */
     private static List<Stored> above(Layout.Attachment child, List<Stored> all) {
         List<Stored> above = new ArrayList<>();
         Optional<Stored> next = feeding(child.stream(), all);
@@ -99,7 +102,7 @@ public final class Upstream {
         return above;
     }
 
-    /** One that is detached may have got a successor. */
+    /** Prefers an attached child, because it may have replaced a detached one. */
     private static Optional<Stored> feeding(int stream, List<Stored> all) {
         return all.stream()
                 .filter(one -> one.attachment().target().orElse(-1) == stream)

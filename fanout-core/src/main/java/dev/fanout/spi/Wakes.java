@@ -4,81 +4,82 @@ package dev.fanout.spi;
 import java.util.OptionalLong;
 
 /**
- * How a node hears of what others did. A wake carries no truth, only that a look is worth while; it may come twice, or
- * for nothing, or (while the connection is being made again) late.
+ * Sends and receives notifications between nodes. A notification is only a hint to poll. It may be duplicated or
+ * spurious, or arrive late while the connection is being re-established.
  */
 public interface Wakes {
 
     /**
-     * What somebody waits for who does not run the child: that it applies a version of an entity, or sets the entity aside.
+     * Describes a wait by a process that does not run the child. The wait ends when the child applies a version of an
+     * entity or parks the entity.
      *
      * @param child the child's name
-     * @param partition the partition of its stream that the entity is in: whose owner is to answer
-     * @param entity the entity's hash, and not its name: every user of a database may hear what is said there
-     * @param version the version
+     * @param partition the entity's partition, whose owner responds
+     * @param entity a hash of the entity; the name is not sent because every database user can receive notifications
+     * @param version the awaited version
      */
     record Awaited(String child, int partition, long entity, long version) {}
 
-    /** Hears wakes, on the store's own thread: it only hands on. */
+    /** Receives notifications on the store's own thread. Implementations must hand any real work to another thread. */
     interface Hearer {
 
         /**
-         * Rows were committed into a lane's outbox.
+         * Called when rows were committed to a lane's outbox.
          *
          * @param lane the lane
          */
         void appended(int lane);
 
-        /** Another node published records. */
+        /** Called when another node has published records. */
         void published();
 
-        /** Another node gave leases back, or left. */
+        /** Called when another node has released leases or left the cluster. */
         void released();
 
-        /** Something is asked for parked events. */
+        /** Called when a requeue or discard of parked events was requested. */
         default void asked() {}
 
         /**
-         * Somebody waits.
+         * Called when a process starts waiting for a version to be applied.
          *
-         * @param awaited for what
+         * @param awaited the wait
          */
         default void called(Awaited awaited) {}
 
         /**
-         * An owner answers who waits: a look is worth while.
+         * Called when a partition's owner signals that a waiting process should poll again.
          *
-         * @param awaited what was waited for
+         * @param awaited the wait
          */
         default void answered(Awaited awaited) {}
 
         /**
-         * The connection was made, or made again: everything may have been missed. Listening has begun before this is
-         * called.
+         * Called when the connection is established or re-established, after listening has started. Any earlier
+         * notification may have been missed.
          */
         void connected();
 
         /**
-         * Is told that the connection was lost, before it is made again. Commits that did not wait for the disk may be lost
-         * with it: who acts outside the store on what it remembers of them reads it again first.
+         * Called when the connection is lost, before reconnecting. Asynchronous commits may have been lost too, so the
+         * receiver must reload cached state before it uses that state to act outside the store.
          */
         default void disconnected() {}
     }
 
     /**
-     * Begins to listen, and keeps at it: a lost connection is noticed within 15 seconds and made again with growing,
-     * jittered pauses, never more than once a second.
+     * Starts listening. The store detects a lost connection within 15 seconds and reconnects with jittered, increasing
+     * backoff, at most once a second.
      *
-     * @param hearer whom to tell
+     * @param hearer the receiver of notifications
      */
     void listen(Hearer hearer);
 
-    /** Stops listening and lets go of every lane. */
+    /** Stops listening and releases all held lanes. */
     void stop();
 
     /**
-     * Asks to hold a lane: while it is held, appends skip their notification, and the relay must look by itself. Does
-     * not wait: the store takes hold when it can.
+     * Requests a hold on a lane. While the lane is held, appends skip their notification and the relay must poll. Does
+     * not block: the store acquires the hold when it can.
      *
      * @param lane the lane
      * @return whether the lane is held now
@@ -86,27 +87,28 @@ public interface Wakes {
     boolean hold(int lane);
 
     /**
-     * Lets go of a lane, and draws a transaction id afterwards.
+     * Releases the hold on a lane, and then obtains a new transaction id.
      *
      * @param lane the lane
-     * @return that id: every append that skipped its notification has a lower one; empty if the lane was not held (or
-     *     the connection is lost), which proves nothing
+     * @return a transaction id higher than that of every append that skipped its notification; empty, with no such
+     *     guarantee, if the lane was not held or the connection is lost
      */
     OptionalLong letGo(int lane);
 
     /**
-     * Tells all nodes that somebody waits here. By default nobody is told, and who waits looks again now and then.
+     * Notifies all nodes that this process is waiting. The default does nothing, and the waiter falls back to periodic
+     * polling.
      *
-     * @param awaited for what
-     * @throws dev.fanout.StoreUnavailableException if nobody can be told
+     * @param awaited the wait
+     * @throws dev.fanout.StoreUnavailableException if the notification cannot be sent
      */
     default void call(Awaited awaited) {}
 
     /**
-     * Tells all processes that a look at something that is waited for is worth while.
+     * Notifies all processes that the waiter should poll again.
      *
-     * @param awaited what they were told is waited for
-     * @throws dev.fanout.StoreUnavailableException if nobody can be told
+     * @param awaited the wait, as it was received
+     * @throws dev.fanout.StoreUnavailableException if the notification cannot be sent
      */
     default void answer(Awaited awaited) {}
 }

@@ -1,5 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
- * What a store must offer. Start at {@code Store}.
+ * The service provider interface that a storage backend implements. Start at {@code Store}.
  *
  * @serial exclude
  */

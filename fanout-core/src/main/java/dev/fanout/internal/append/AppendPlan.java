@@ -20,9 +20,9 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * A batch of appends, checked, encoded, routed and put in lock order; and the way back from the store's results to
- * what the caller asked for. All refusals happen here, before the store is called, so that the host's transaction stays
- * usable.
+ * A batch of appends that has been validated, encoded, routed and sorted into lock order. Also maps the store's results
+ * back to the caller's order. Validation happens before the store is called, so that a refusal leaves the application's
+ * transaction usable.
  */
 public final class AppendPlan {
 
@@ -42,17 +42,11 @@ public final class AppendPlan {
     /**
      * Plans a batch.
      *
-     * @param batch what the caller asks for
-     * @param routes where events go
-     * @param codec what encodes and checks documents
-     * @param settings the size limits
-     * @param platform where event ids come from
-     * @return the plan
-     * @throws AppendRefusedException if anything in the batch can't be appended
+     * @throws AppendRefusedException if any append in the batch is invalid
      */
     public static AppendPlan of(List<Append> batch, Routes routes, Codec codec, Settings settings, Platform platform) {
         if (batch.isEmpty()) {
-            throw new AppendRefusedException("an empty batch was appended; hand in at least one append");
+            throw new AppendRefusedException("an empty batch was appended; pass at least one append");
         }
         BatchEncoder documents = new BatchEncoder(batch, codec, settings);
         List<EntityAppend> resolved = new ArrayList<>(batch.size());
@@ -77,21 +71,12 @@ public final class AppendPlan {
                 routes);
     }
 
-    /**
-     * Returns what the store is told to write.
-     *
-     * @return the appends, sorted by entity; those to one entity in the caller's order
-     */
+    /** Returns the appends sorted by entity. Appends to the same entity keep the caller's order. */
     public List<EntityAppend> inLockOrder() {
         return inLockOrder;
     }
 
-    /**
-     * Says in the caller's words, and order, what was written.
-     *
-     * @param results the store's results, in lock order
-     * @return one for each append of the batch
-     */
+    /** Converts the store's results, which are in lock order, to API results in the caller's order. */
     public List<Appended> appended(List<Result> results) {
         Appended[] appended = new Appended[results.size()];
         for (int i = 0; i < appended.length; i++) {

@@ -31,11 +31,6 @@ public final class Interceptors {
         this.warnings = warnings;
     }
 
-    /**
-     * Returns whether no interceptor is registered.
-     *
-     * @return true if calls need no interception
-     */
     public boolean isEmpty() {
         return interceptors.isEmpty();
     }

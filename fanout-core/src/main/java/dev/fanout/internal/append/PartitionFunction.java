@@ -6,13 +6,12 @@ import dev.fanout.spi.Layout;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Which partition an entity belongs to. It sees only tenant, type and id, so that an entity never spans two partitions.
- *
- * <p>The hash is part of what is stored and can never change: FNV-1a with 64 bits (Fowler, Noll, Vo;
- * draft-eastlake-fnv) over the UTF-8 of {@code tenant NUL type NUL id}, then the finalizer of MurmurHash3 (Appleby,
- * {@code fmix64}), since the low bits of FNV-1a alone are weak; the partition is the unsigned remainder. A stream that is
- * partitioned by tenant hashes the UTF-8 of the tenant alone, in the same way. Test vectors stand in
- * {@code PartitionerTest}.
+ * Assigns entities to partitions. Uses only tenant, type and id, so an entity never spans two partitions.
+ * <p>The hash is part of the stored format and can never change. It is 64-bit FNV-1a (Fowler, Noll, Vo;
+ * draft-eastlake-fnv) over the UTF-8 bytes of {@code tenant NUL type NUL id}, followed by the MurmurHash3 finalizer
+ * (Appleby, {@code fmix64}) because the low bits of FNV-1a are weak. The partition is the unsigned remainder. A stream
+ * that is partitioned by tenant hashes only the tenant, in the same way. {@code PartitionFunctionTest} has test
+ * vectors.
  */
 public final class PartitionFunction {
 
@@ -21,24 +20,12 @@ public final class PartitionFunction {
 
     private PartitionFunction() {}
 
-    /**
-     * Returns an entity's partition.
-     *
-     * @param entity which entity
-     * @param partitions how many there are
-     * @return 0 to {@code partitions - 1}
-     */
+    /** Returns an entity's partition, from 0 to {@code partitions - 1}. */
     public static int partition(EntityRef entity, int partitions) {
         return (int) Long.remainderUnsigned(hash(entity), partitions);
     }
 
-    /**
-     * Returns an entity's partition of a stream.
-     *
-     * @param entity which entity
-     * @param stream the stream, with its partitioner
-     * @return 0 to {@code partitions - 1}
-     */
+    /** Returns an entity's partition according to the stream's partitioner. */
     public static int partition(EntityRef entity, Layout.Stream stream) {
         return switch (stream.partitioner()) {
             case ENTITY -> partition(entity, stream.partitions());
@@ -50,12 +37,7 @@ public final class PartitionFunction {
         return fmix64(fnv(FNV_OFFSET, tenant));
     }
 
-    /**
-     * Returns the hash that an entity's partition follows from.
-     *
-     * @param entity which entity
-     * @return 64 bits, the same in all processes
-     */
+    /** Returns an entity's 64-bit hash, which is the same in every process. */
     public static long hash(EntityRef entity) {
         long hash = FNV_OFFSET;
         hash = fnv(hash, entity.tenant());

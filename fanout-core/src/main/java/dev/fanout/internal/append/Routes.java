@@ -20,7 +20,10 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Where events go: the declared streams, with the numbers under which they are stored. Immutable. */
+/**
+ * The routing table for appends: maps entity types and stream names to the stored streams that this process declares.
+ * Immutable.
+ */
 public final class Routes {
 
     private final Layout layout;
@@ -29,12 +32,7 @@ public final class Routes {
     private final Map<String, Target> byType = new HashMap<>();
     private final Set<String> deleted = new TreeSet<>();
 
-    /**
-     * The streams that an append goes to, by name.
-     *
-     * @param streams the streams
-     * @param names their names
-     */
+    /** The streams that an append is routed to, and their names. */
     public record Target(List<Layout.Stream> streams, Set<String> names) {
 
         private static final Target NOWHERE = of(List.of());
@@ -45,12 +43,7 @@ public final class Routes {
                     streams.stream().map(Layout.Stream::name).collect(Collectors.toUnmodifiableSet()));
         }
 
-        /**
-         * Returns where the events of an entity go.
-         *
-         * @param entity the entity
-         * @return one route for each stream
-         */
+        /** Returns one route per stream for an entity's events. */
         public List<Route> routes(EntityRef entity) {
             if (streams.size() == 1) {
                 return List.of(route(entity, streams.get(0)));
@@ -64,12 +57,9 @@ public final class Routes {
     }
 
     /**
-     * Joins what is declared with what is stored.
+     * Builds the routes at startup.
      *
-     * @param declared the streams of this process
-     * @param layout what the store holds
-     * @return the routes
-     * @throws StartRefusedException if a declared stream is not stored, or otherwise than declared
+     * @throws StartRefusedException if a declared stream is not stored, or is stored with different settings
      */
     public static Routes of(List<StreamSpec> declared, Layout layout) {
         declared.forEach(spec -> checkStored(spec, layout));
@@ -77,13 +67,9 @@ public final class Routes {
     }
 
     /**
-     * Joins what is declared, and was stored when this process began, with what is stored now. A stream that was deleted since
-     * gets nothing any more, and nobody's append fails for it: its events are history. What another process made anew under its
-     * name is used as it is stored.
-     *
-     * @param declared the streams of this process
-     * @param layout what the store holds now
-     * @return the routes
+     * Rebuilds the routes for a changed layout, without validation. An append to a stream that has since been deleted
+     * still succeeds, and its events go only to the history. A stream that another process has recreated under the same
+     * name is used with its stored settings.
      */
     public static Routes again(List<StreamSpec> declared, Layout layout) {
         Routes routes = new Routes(layout);
@@ -106,11 +92,7 @@ public final class Routes {
                 .ifPresent(parent -> parents.put(spec.name(), parent.name()));
     }
 
-    /**
-     * Returns the declared streams that are stored no more.
-     *
-     * @return their names
-     */
+    /** Returns the names of declared streams that have been deleted. */
     public Set<String> deleted() {
         return Set.copyOf(deleted);
     }
@@ -121,24 +103,17 @@ public final class Routes {
                 .toList());
     }
 
-    /**
-     * Returns whether these are still the routes.
-     *
-     * @param now what the store holds now
-     * @return true if they were made of the same layout
-     */
-    @SuppressWarnings(
-            "ReferenceEquality") // asked at every append; an equal one that was read anew costs new routes, once
+    /** Returns whether these routes were built from this layout instance. */
+    @SuppressWarnings("ReferenceEquality") // Runs on every append. An equal, reloaded layout costs one refresh.
     public boolean isOf(Layout now) {
         return layout == now;
     }
 
     /**
-     * Returns where the events of an append go.
+     * Returns the streams that an append is routed to: none if it is history-only or all its streams were deleted.
      *
-     * @param append the append
-     * @return the streams; none for what is history only, and where all of them were deleted
-     * @throws AppendRefusedException if it names an undeclared stream, or reaches none without saying so
+     * @throws AppendRefusedException if the append names an undeclared stream, or matches no stream and is not
+     *     history-only
      */
     public Target of(Append append) {
         Target target = append.streams().isEmpty() ? carrying(append) : named(append);
@@ -157,10 +132,8 @@ public final class Routes {
     }
 
     /**
-     * Returns the names of streams that the store knows by their numbers.
-     *
-     * @param numbers the numbers
-     * @return the names, but of streams that this process does not declare: nobody can wait for their children here
+     * Maps stream numbers to names. Omits streams that this process does not declare, because it cannot await their
+     * children.
      */
     public Set<String> names(Set<Integer> numbers) {
         return byName.values().stream()
@@ -201,12 +174,7 @@ public final class Routes {
         return Target.of(streams);
     }
 
-    /**
-     * Returns where the records of a parent go.
-     *
-     * @param stream the child stream
-     * @return the route by event
-     */
+    /** Returns the function that routes a parent stream's events to a child stream. */
     public static Function<Event, Route> to(Layout.Stream stream) {
         return event -> route(event.entity(), stream);
     }

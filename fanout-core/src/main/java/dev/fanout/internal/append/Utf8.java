@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.append;
 
-/** Counts bytes without making them. */
+/** Measures UTF-8 length without encoding. */
 public final class Utf8 {
 
     private Utf8() {}
 
-    /**
-     * Returns how long a text is in UTF-8.
-     *
-     * @param text well-formed text
-     * @return the number of bytes
-     */
+    /** Returns the number of UTF-8 bytes of well-formed text. */
     public static long length(String text) {
         long bytes = text.length();
         for (int i = 0; i < text.length(); i++) {

@@ -61,23 +61,13 @@ public final class Codecs {
         }
     }
 
-    /**
-     * Implements {@link Codec#jackson2}.
-     *
-     * @param mapper the application's mapper
-     * @return the codec
-     */
+    /** Implements {@link Codec#jackson2}. */
     public static Codec jackson2(Object mapper) {
         require(mapper, "com.fasterxml.jackson.databind.ObjectMapper");
         return Jackson2Codec.of(mapper);
     }
 
-    /**
-     * Implements {@link Codec#jackson3}.
-     *
-     * @param mapper the application's mapper
-     * @return the codec
-     */
+    /** Implements {@link Codec#jackson3}. */
     public static Codec jackson3(Object mapper) {
         require(mapper, "tools.jackson.databind.ObjectMapper");
         return Jackson3Codec.of(mapper);

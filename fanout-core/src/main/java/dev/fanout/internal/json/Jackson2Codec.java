@@ -27,10 +27,10 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
 
     private final ObjectMapper mapper;
 
-    /** Text is checked by the letter: what an application's lenient mapper reads is not yet JSON to PostgreSQL. */
+    /** Validates strictly, because a lenient application mapper accepts text that PostgreSQL rejects. */
     private final JsonFactory strict;
 
-    /** Makes a codec with a mapper of its own, with the modules found on the class path. */
+    /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson2Codec() {
         this(defaultMapper());
     }
@@ -79,11 +79,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         }
     }
 
-    /**
-     * Makes a codec with the application's mapper.
-     *
-     * @param mapper the mapper
-     */
+    /** Creates a codec from a copy of the application's mapper. */
     public Jackson2Codec(ObjectMapper mapper) {
         Codecs.requireJson(mapper, mapper.getFactory().getFormatName());
         this.mapper = new MapperCopy(mapper).registerModule(new Jackson2TreeBridge());
@@ -92,7 +88,10 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
                 .build();
     }
 
-    /** What this mapper will not read back is not to be written; and jsonb itself nests only so deep. */
+    /**
+     * Uses the mapper's read limits, so that every written document can be read back. Caps the depth, because jsonb
+     * limits nesting too.
+     */
     private static StreamReadConstraints limits(StreamReadConstraints ofMapper) {
         int depth = StreamReadConstraints.defaults().getMaxNestingDepth();
         return ofMapper.getMaxNestingDepth() <= depth
@@ -148,7 +147,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
 
     @Override
     public void check(String json) {
-        // a string's length is judged where it is asked for
+        // Jackson checks a string's length only when the string is read, so a long document needs the full check.
         boolean plain = json.length() <= strict.streamReadConstraints().getMaxStringLength()
                 && JsonbValidator.allTextFits(json);
         try (JsonParser parser = strict.createParser(json)) {
@@ -162,7 +161,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
             if (roots == 0 || depth != 0) {
                 throw new CodecException("there is no complete JSON document", null);
             }
-            // a closing bracket at depth 0 is never a root of its own, so each further root is a second document
+            // A closing bracket is never counted as a root, so a second root means a second document.
             if (roots > 1) {
                 throw new CodecException("there is more than one JSON document", null);
             }

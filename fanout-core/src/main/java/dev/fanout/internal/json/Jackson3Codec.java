@@ -20,10 +20,10 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     private final ObjectMapper mapper;
 
-    /** Text is checked by the letter: what an application's lenient mapper reads is not yet JSON to PostgreSQL. */
+    /** Validates strictly, because a lenient application mapper accepts text that PostgreSQL rejects. */
     private final JsonFactory strict;
 
-    /** Makes a codec with a mapper of its own, with the modules found on the class path. */
+    /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson3Codec() {
         this(JsonMapper.builder()
                 .findAndAddModules()
@@ -35,11 +35,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
         return new Jackson3Codec((ObjectMapper) mapper);
     }
 
-    /**
-     * Makes a codec with the application's mapper.
-     *
-     * @param mapper the mapper
-     */
+    /** Creates a codec from a copy of the application's mapper. */
     public Jackson3Codec(ObjectMapper mapper) {
         Codecs.requireJson(mapper, mapper.tokenStreamFactory().getFormatName());
         this.mapper = mapper.rebuild().addModule(new Jackson3TreeBridge()).build();
@@ -48,7 +44,10 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
                 .build();
     }
 
-    /** What this mapper will not read back is not to be written; and jsonb itself nests only so deep. */
+    /**
+     * Uses the mapper's read limits, so that every written document can be read back. Caps the depth, because jsonb
+     * limits nesting too.
+     */
     private static StreamReadConstraints limits(StreamReadConstraints ofMapper) {
         int depth = StreamReadConstraints.defaults().getMaxNestingDepth();
         return ofMapper.getMaxNestingDepth() <= depth
@@ -104,7 +103,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     @Override
     public void check(String json) {
-        // a string's length is judged where it is asked for
+        // Jackson checks a string's length only when the string is read, so a long document needs the full check.
         boolean plain = json.length() <= strict.streamReadConstraints().getMaxStringLength()
                 && JsonbValidator.allTextFits(json);
         try (JsonParser parser = strict.createParser(ObjectReadContext.empty(), json)) {
@@ -118,7 +117,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
             if (roots == 0 || depth != 0) {
                 throw new CodecException("there is no complete JSON document", null);
             }
-            // a closing bracket at depth 0 is never a root of its own, so each further root is a second document
+            // A closing bracket is never counted as a root, so a second root means a second document.
             if (roots > 1) {
                 throw new CodecException("there is more than one JSON document", null);
             }

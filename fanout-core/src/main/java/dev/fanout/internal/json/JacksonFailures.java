@@ -60,12 +60,7 @@ public final class JacksonFailures {
 
     private JacksonFailures() {}
 
-    /**
-     * Returns whether Jackson threw an exception.
-     *
-     * @param failure any exception
-     * @return true for the exceptions of Jackson 2 and 3
-     */
+    /** Returns whether an exception belongs to Jackson 2 or 3. */
     public static boolean isJackson(Throwable failure) {
         for (Class<?> type = failure.getClass(); type != null; type = type.getSuperclass()) {
             if (ROOT_CLASSES.contains(type.getName())) {
@@ -76,10 +71,8 @@ public final class JacksonFailures {
     }
 
     /**
-     * Describes an exception of Jackson without any value of the document.
-     *
-     * @param failure the exception
-     * @return a short text with the reason, and the target type and the position where they are known
+     * Describes a Jackson exception by its reason and, if known, target type and position. Includes no value from the
+     * document.
      */
     public static String describe(Throwable failure) {
         String reason = reason(failure);
@@ -99,21 +92,14 @@ public final class JacksonFailures {
         return text.toString();
     }
 
-    /**
-     * Returns the message that Jackson made, without the position that it appends.
-     *
-     * @param failure any exception
-     * @return the text; empty if there is none
-     */
+    /** Returns Jackson's message without the appended position, or an empty string if there is none. */
     public static String originalMessage(Throwable failure) {
         return property(failure, "getOriginalMessage") instanceof String message ? message : "";
     }
 
     /**
-     * Removes a message of Jackson that application code copied into its own text without keeping the exception.
-     *
-     * @param text an exception's text
-     * @return the text, cut after the part of Jackson's message that holds no input
+     * Removes a Jackson message that application code copied into its own text without keeping the exception. Cuts the
+     * text after the part of the message that contains no input.
      */
     public static String withoutCopiedMessage(String text) {
         Matcher trailer = TRAILER.matcher(text);

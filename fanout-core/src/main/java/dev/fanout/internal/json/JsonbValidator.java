@@ -4,10 +4,10 @@ package dev.fanout.internal.json;
 import dev.fanout.CodecException;
 import org.jspecify.annotations.Nullable;
 
-/** What JSON allows and PostgreSQL's {@code jsonb} does not hold, or not so. */
+/** Detects valid JSON that PostgreSQL's {@code jsonb} rejects or would change. */
 public final class JsonbValidator {
 
-    /** What PostgreSQL's numeric holds. */
+    /** The limits of PostgreSQL's {@code numeric} type. */
     private static final int DIGITS_BEFORE_POINT = 131_072;
 
     private static final int DIGITS_BEHIND_POINT = 16_383;
@@ -18,8 +18,8 @@ public final class JsonbValidator {
     private JsonbValidator() {}
 
     /**
-     * Says whether a document can be without any text that can't be stored, by a look that costs little: the NUL character
-     * comes into JSON only by an escape, half of a surrogate pair only by an escape or as itself.
+     * Fast path: returns true if no string in the document can be unstorable. NUL can occur only as an escape, and an
+     * unpaired surrogate only as an escape or a surrogate character.
      */
     static boolean allTextFits(String json) {
         if (json.contains("\\u")) {
@@ -34,17 +34,16 @@ public final class JsonbValidator {
     }
 
     /**
-     * Lays a document out as PostgreSQL will print it, so that its length is known before it is sent: a number with an
-     * exponent is a few bytes on the way in, and up to 131,072 digits on every way out. What PostgreSQL leaves out
-     * (repeated members, escapes that need not be) may still be there; it is never shorter than what will be read.
-     *
+     * Formats a document as PostgreSQL will print it, so that its size is known before it is sent. A number with an
+     * exponent takes a few bytes to write, but up to 131,072 digits on every read. The result may keep duplicate
+     * members and needless escapes that PostgreSQL drops, so it is never shorter than what is read back.
      * <p>A number with an exponent keeps a decimal point. PostgreSQL would store {@code 1.25E7} as {@code 12500000},
      * which a reader takes for an integer, but it preserves {@code 12500000.0}.
      *
      * @param json one JSON document that a codec has checked
-     * @param limit at how many characters to give up
-     * @return the document; only its beginning, but longer than the limit, where it would exceed that
-     * @throws CodecException if it holds a number beyond PostgreSQL's {@code numeric}
+     * @param limit the number of characters after which to stop
+     * @return the document or, if it exceeds the limit, a prefix that is longer than the limit
+     * @throws CodecException if a number exceeds the range of PostgreSQL's {@code numeric}
      */
     public static String asPrinted(String json, int limit) {
         StringBuilder out = new StringBuilder((int) Math.min(json.length() + json.length() / 8L, limit));
@@ -81,7 +80,10 @@ public final class JsonbValidator {
         return at + 1;
     }
 
-    /** White space between two values is no JSON; dropped, it would make one value of them that a lax codec let pass. */
+    /**
+     * Keeps white space between two values. A lenient codec may accept such invalid JSON, and dropping the space would
+     * merge the values.
+     */
     private static void keepApart(StringBuilder out, String json, int next) {
         boolean behindValue = !out.isEmpty() && "[{ ".indexOf(out.charAt(out.length() - 1)) < 0;
         if (behindValue && next < json.length() && " \t\n\r,:]}".indexOf(json.charAt(next)) < 0) {
@@ -138,10 +140,9 @@ public final class JsonbValidator {
     }
 
     /**
-     * Returns why the number, as written, can't be stored and read back, or null if it can.
+     * Returns why the number can't be stored and read back, or null if it can.
      *
-     * @param text the number
-     * @param readable how many digits the reader takes
+     * @param readable the maximum number of digits that the parser accepts
      */
     static @Nullable String refusalOfNumber(String text, int readable) {
         Decimal number = Decimal.of(text);
@@ -160,12 +161,10 @@ public final class JsonbValidator {
     }
 
     /**
-     * A number as written.
+     * A parsed JSON number.
      *
-     * @param negative whether there is a minus
-     * @param digits the digits before the exponent, without the point
-     * @param before how many of them, or of zeros to be added, are before the point when there is no exponent any more
-     * @param hasExponent whether it was written with an exponent
+     * @param digits the digits of the mantissa, without the decimal point
+     * @param before the number of digits before the decimal point once the exponent is applied, including added zeros
      */
     private record Decimal(boolean negative, String digits, long before, boolean hasExponent) {
 
@@ -190,7 +189,7 @@ public final class JsonbValidator {
             return fits ? null : "a number beyond PostgreSQL's numeric";
         }
 
-        /** With the one zero that is printed before the point of a fraction. */
+        /** Includes the leading zero of a fraction. */
         long printedDigits() {
             return Math.max(before, 1) + behind() + (needsPoint() ? 1 : 0);
         }

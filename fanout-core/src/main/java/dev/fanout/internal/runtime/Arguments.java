@@ -4,19 +4,15 @@ package dev.fanout.internal.runtime;
 import java.util.Collection;
 import java.util.Objects;
 
-/** What a caller hands in, several at a time: a null among them is named with its place. */
+/** Validates collection arguments. */
 public final class Arguments {
 
     private Arguments() {}
 
     /**
-     * Refuses null.
+     * Returns the collection after checking that neither it nor any element is null.
      *
-     * @param <C> the kind of collection
-     * @param name the argument's name
-     * @param all what was handed in
-     * @return the same
-     * @throws NullPointerException if it is null or has a null in it, with the name and the place from 0
+     * @throws NullPointerException with the argument's name and, for an element, its index
      */
     public static <C extends Collection<?>> C complete(String name, C all) {
         int place = 0;

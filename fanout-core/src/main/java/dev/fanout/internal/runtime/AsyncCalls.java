@@ -8,24 +8,17 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
 /**
- * Calls that may block in the store, made on the platform's threads: whoever wants the answer waits for it no longer than it
- * likes, while the call goes on for as long as the store's own limits let it.
+ * Runs blocking store calls on the platform's threads, so that the caller can wait with its own timeout. The call
+ * itself continues until it returns or the store times out.
  */
 public final class AsyncCalls {
 
-    /** Half of the range, so that a moment can be added. */
+    /** Half the range of a long, so that adding a clock reading does not overflow. */
     private static final Duration LONGEST = Duration.ofNanos(Long.MAX_VALUE / 2);
 
     private AsyncCalls() {}
 
-    /**
-     * Begins a call.
-     *
-     * @param <R> what it returns
-     * @param platform whose threads
-     * @param call what to do
-     * @return its answer, or what it threw; refused at once where the platform has been shut down
-     */
+    /** Starts a call. The future fails immediately if the platform has been shut down. */
     public static <R> CompletableFuture<R> begin(Platform platform, Supplier<R> call) {
         CompletableFuture<R> answer = new CompletableFuture<>();
         try {
@@ -45,10 +38,8 @@ public final class AsyncCalls {
     }
 
     /**
-     * Turns a duration into nanoseconds that can be added to a moment: at least none, at most centuries.
-     *
-     * @param duration any duration
-     * @return nanoseconds
+     * Converts a duration to nanoseconds, clamped to between zero and about 146 years so that deadline arithmetic is
+     * safe.
      */
     public static long nanos(Duration duration) {
         if (duration.isNegative()) {

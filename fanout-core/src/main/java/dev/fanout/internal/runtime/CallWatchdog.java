@@ -11,16 +11,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches over calls of user code that one thread makes, one after another, with one timer for all of them. A call that does
- * not return in time is interrupted, once. One that does not heed the interrupt is reported while it still runs, after twice
- * the time, and then ever more rarely: nothing else can be done about it, since nobody can know what it still writes.
- *
- * <p>A call within a transaction is also interrupted before the store ends the transaction because nothing is done in it. The
- * store is asked each time how long it will bear that: a statement that runs, for however long, is something.
+ * Enforces a timeout on one thread's successive calls to application code, using a single timer. A call that times out
+ * is interrupted once. If it ignores the interrupt, it is reported after twice the timeout and then at doubling
+ * intervals. The engine cannot abandon such a call, because the call may still write.
+ * <p>A call in a transaction is also interrupted before the store would terminate the transaction as idle. Each check
+ * asks the store for the remaining idle time, because a running statement does not count as idle, however long it
+ * takes.
  */
 public final class CallWatchdog implements AutoCloseable {
 
-    /** Half of the range, so that a moment can be added. */
+    /** Half the range of a long, so that adding a clock reading does not overflow. */
     public static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE / 2);
 
     private final Platform platform;
@@ -33,24 +33,23 @@ public final class CallWatchdog implements AutoCloseable {
     private boolean interrupted;
     private boolean told;
     private boolean closed;
-    /** How long the call left idle what it holds, where that is why it was interrupted. */
+    /** How long the call left its transaction idle, if that caused the interrupt. */
     private @Nullable Duration idle;
-    /** How long it may. */
+    /** The idle timeout of the current call. */
     private Duration mostIdle = FOREVER;
 
     private long begun;
-    /** After how long of the current call there is something to do. */
+    /** Nanoseconds from the start of the current call until the next interrupt or report. */
     private long due;
 
     private Platform.@Nullable Timer timer;
 
     /**
-     * Watches the calling thread.
+     * Creates a watchdog for the calling thread.
      *
-     * @param platform the timer
-     * @param timeout how long a call may take
-     * @param patience how much longer it may leave what it holds as idle as it does now
-     * @param cursorReporter hears of a call that does not end
+     * @param timeout the maximum duration of a call
+     * @param patience supplies how much longer the call may leave its transaction idle
+     * @param cursorReporter receives reports of a call that ignores its interrupt
      */
     public CallWatchdog(
             Platform platform, Duration timeout, Supplier<Duration> patience, @Nullable HangListener cursorReporter) {
@@ -60,12 +59,12 @@ public final class CallWatchdog implements AutoCloseable {
         this.cursorReporter = cursorReporter;
     }
 
-    /** Watches the calling thread where no partition waits for it, so that there is nothing to report. */
+    /** Creates a watchdog that does not report hanging calls, for a thread that no partition waits for. */
     public static CallWatchdog unreported(Platform platform, Duration timeout) {
         return new CallWatchdog(platform, timeout, () -> FOREVER, null);
     }
 
-    /** A call begins. */
+    /** Marks the start of a call. */
     public synchronized void begin() {
         running = true;
         interrupted = false;
@@ -80,10 +79,10 @@ public final class CallWatchdog implements AutoCloseable {
     }
 
     /**
-     * The call is over. The thread is the engine's, which ends by other means: a flag left behind would only fail the next
-     * call, or the cursor's write.
+     * Marks the end of a call and clears the interrupt flag. The engine does not stop its workers through this flag,
+     * and leaving it set would fail the next call or the checkpoint.
      *
-     * @return whether it was interrupted
+     * @return whether the watchdog interrupted the call
      */
     public synchronized boolean end() {
         running = false;
@@ -95,8 +94,8 @@ public final class CallWatchdog implements AutoCloseable {
     }
 
     /**
-     * Asks a function about an event. An answer that comes after the interrupt is none, since it may be what was left of a
-     * failure; taken for <em>no</em> it would lose the event without a word.
+     * Evaluates a filter under the timeout. A result returned after the interrupt counts as a timeout, because the
+     * filter may have swallowed a failure. Accepting {@code false} would then silently lose the event.
      */
     public boolean test(Predicate<Event> function, Event event) {
         begin();
@@ -115,14 +114,17 @@ public final class CallWatchdog implements AutoCloseable {
         return passes;
     }
 
-    /** Says that a call came to nothing because it was interrupted. */
+    /** Creates the exception for a call that the watchdog interrupted. */
     public synchronized HandlerTimeoutException late(@Nullable Throwable failure) {
         return idle == null
                 ? new HandlerTimeoutException(timeout, failure)
                 : HandlerTimeoutException.idle(idle, failure);
     }
 
-    /** On the timer's thread. MUST NOT interrupt a thread that has gone on to something else: hence the lock. */
+    /**
+     * Runs on the timer thread. MUST hold the lock, so that it never interrupts a thread that has moved on to other
+     * work.
+     */
     private synchronized void look() {
         timer = null;
         if (closed || !running) {
@@ -140,7 +142,7 @@ public final class CallWatchdog implements AutoCloseable {
             long next = interrupted ? due - elapsed : Math.min(due - elapsed, AsyncCalls.nanos(bears));
             timer = platform.schedule(Duration.ofNanos(next), this::look);
         } catch (RejectedExecutionException shutDown) {
-            // the engine has closed without the call, which it has interrupted: nobody is left to tell
+            // The engine has interrupted the call and closed without waiting for it, so there is nothing to report.
             timer = null;
         }
     }
@@ -156,7 +158,7 @@ public final class CallWatchdog implements AutoCloseable {
         } else if (cursorReporter != null) {
             HangListener to = cursorReporter;
             told = true;
-            // the timer's thread is everybody's, and who listens is user code
+            // Listeners are application code and must not block the shared timer thread.
             platform.execute(() -> to.hangs(Duration.ofNanos(elapsed)));
         }
         while (due <= elapsed) {

@@ -3,14 +3,15 @@ package dev.fanout.internal.runtime;
 
 import java.time.Duration;
 
-/** A stretch of time on the platform's clock. */
+/** A deadline on the platform's monotonic clock. */
 public record Deadline(long begun, Duration length) {
 
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
     /**
-     * For how long the parts of what has failed as a whole are tried one by one: a second, or as long as it took to fail. Then what is
-     * settled is written, a close is noticed, and the rest is tried together again.
+     * Returns the deadline for retrying the parts of a failed batch individually: one second, or the duration of the
+     * failed attempt if that was longer. The worker then checkpoints what is settled, checks for shutdown, and retries
+     * the rest as a batch.
      */
     public static Deadline forParts(long wholeBegun, long now) {
         return new Deadline(now, Duration.ofNanos(Math.max(SECOND, now - wholeBegun)));

@@ -31,7 +31,8 @@ public record GuardedListener(List<FanoutListener> delegates) implements FanoutL
             try {
                 news.accept(delegate);
             } catch (Throwable failure) {
-                // a listener in another language, or one whose library is missing, throws more than its signature says
+                // Catches Throwable: a listener may throw a LinkageError, or a checked exception from another JVM
+                // language.
                 LOG.warn("listener={} failed", delegate.getClass().getName(), failure);
             }
         }

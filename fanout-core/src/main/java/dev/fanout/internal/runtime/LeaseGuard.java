@@ -3,22 +3,15 @@ package dev.fanout.internal.runtime;
 
 import dev.fanout.spi.Lease;
 
-/** Whether a worker may still act on its lease, as far as this node knows. */
+/** Decides from this node's local state whether a worker may still act on its lease. */
 public interface LeaseGuard {
 
     /**
-     * Returns whether what the lease is about is still there, and the lease can't have been taken by another yet: by this node's own
-     * monotonic clock, its heartbeat was renewed recently enough.
-     *
-     * @param lease the lease
-     * @return false if the worker must begin nothing more
+     * Returns whether the resource still exists and the last heartbeat is recent enough, by this node's monotonic
+     * clock, that no other node can have taken over the lease. If false, the worker must not start new work.
      */
     boolean holds(Lease lease);
 
-    /**
-     * Tells that the store refused a write on the lease.
-     *
-     * @param lease the lease
-     */
+    /** Reports that the store rejected a write under the lease. */
     void lost(Lease lease);
 }

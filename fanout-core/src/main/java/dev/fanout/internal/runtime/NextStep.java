@@ -4,47 +4,32 @@ package dev.fanout.internal.runtime;
 import java.time.Duration;
 
 /**
- * When a worker wants its next step. A signal always brings it at once.
+ * Specifies when to run a worker's next step. A signal always runs it immediately.
  *
- * @param nanos how long to wait at the most; zero for at once, {@link Long#MAX_VALUE} for a signal only
- * @param idle whether the step did nothing at all, so that it says nothing of the health of anything either
+ * @param nanos the maximum wait; zero to run immediately, {@link Long#MAX_VALUE} to wait for a signal
+ * @param idle whether the step did no work, and therefore is no evidence that the store is available
  */
 public record NextStep(long nanos, boolean idle) {
 
     private static final Duration LONGEST = Duration.ofNanos(Long.MAX_VALUE);
 
-    /** At once. */
+    /** Runs the next step immediately. */
     public static final NextStep NOW = new NextStep(0, false);
 
-    /** Only when signalled. */
+    /** Waits for a signal. */
     public static final NextStep ON_SIGNAL = new NextStep(Long.MAX_VALUE, false);
 
-    /**
-     * After a while.
-     *
-     * @param delay how long
-     * @return when
-     */
+    /** Runs the next step after a delay. */
     public static NextStep after(Duration delay) {
         return new NextStep(nanos(delay), false);
     }
 
-    /**
-     * After a while, since this step may not do anything.
-     *
-     * @param delay how long
-     * @return when
-     */
+    /** Runs the next step after a delay, and marks the current step as idle. */
     public static NextStep idleFor(Duration delay) {
         return new NextStep(nanos(delay), true);
     }
 
-    /**
-     * The earlier of two.
-     *
-     * @param other when something else wants a step
-     * @return when there is to be one
-     */
+    /** Returns the earlier of the two, which is idle only if both are. */
     public NextStep orSooner(NextStep other) {
         return new NextStep(Math.min(nanos, other.nanos), idle && other.idle);
     }
@@ -53,7 +38,7 @@ public record NextStep(long nanos, boolean idle) {
         return nanos == Long.MAX_VALUE;
     }
 
-    /** A projection may ask for a pause of a thousand years. */
+    /** Saturates instead of overflowing, because a projection can request any delay. */
     private static long nanos(Duration delay) {
         return delay.compareTo(LONGEST) < 0 ? delay.toNanos() : LONGEST.toNanos();
     }

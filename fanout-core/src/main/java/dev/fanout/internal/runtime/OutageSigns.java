@@ -40,11 +40,8 @@ public final class OutageSigns {
     private OutageSigns() {}
 
     /**
-     * Checks the cause chain of a failure.
-     *
-     * @param outcome what a projection or handler answered
-     * @return whether it failed with a network error or a timeout, including {@link HandlerTimeoutException} and
-     *     {@link StoreUnavailableException}
+     * Returns whether an outcome is a failure with a network error or a timeout in its cause chain, including {@link
+     * HandlerTimeoutException} and {@link StoreUnavailableException}.
      */
     public static boolean in(Outcome outcome) {
         try {

@@ -11,22 +11,20 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What becomes of steps that fail: each worker pauses longer and longer, and people hear of it once per change of
- * state, not once per attempt. Safe for use by many threads.
- *
- * <p>The first worker that misses the store begins an outage. It is over when every worker that missed it has succeeded since
- * then, has failed in another way, or has ended: one that succeeds early says nothing of the connections of the others. An end
- * alone is no news of the store, so the next success tells. A step that began before it was over, and fails after, waited on
- * a connection of that time: it tells of that outage, and begins no other.
- *
- * <p>A pool finds its dead connections one by one, so that an outage is followed by several short ones. The listener hears of each; the
- * log does not warn of those that are over within {@link #AFTERMATH}.
+ * Tracks failed worker steps, computes each worker's backoff, and reports store outages once per state change instead
+ * of once per attempt. Thread-safe.
+ * <p>An outage starts when the first worker cannot reach the store. It ends when every affected worker has since
+ * succeeded, failed for another reason or stopped, because one worker's success says nothing about the others'
+ * connections. A stopped worker is no evidence of recovery, so only a successful step ends the outage. A step that
+ * starts before an outage ends and fails afterwards was waiting on an old connection, and does not start a new outage.
+ * <p>A pool discovers its dead connections one at a time, so several short outages often follow a real one. The
+ * listener is notified of each, but those that end within {@link #AFTERMATH} log no warning.
  */
 public final class OutageTracker {
 
     private static final SafeLogger LOG = SafeLogger.of(OutageTracker.class);
 
-    /** From the word that the store is back. */
+    /** How long warnings are suppressed after recovery has been logged. */
     private static final Duration AFTERMATH = Duration.ofSeconds(5);
 
     private final Platform platform;
@@ -36,19 +34,12 @@ public final class OutageTracker {
     private final Set<String> cutOff = new HashSet<>();
     private boolean storeDown;
 
-    /** Whether the last word in the log is that the store is missed. */
+    /** Whether an outage warning has been logged and its recovery has not. */
     private boolean warned;
 
     private long over;
     private long silentUntil;
 
-    /**
-     * Makes the record of a healthy engine.
-     *
-     * @param platform the clock
-     * @param backoff how pauses grow
-     * @param listener who hears of the store going and coming
-     */
     public OutageTracker(Platform platform, Backoff backoff, FanoutListener listener) {
         this.platform = platform;
         this.silentUntil = platform.nanoTime();
@@ -57,28 +48,27 @@ public final class OutageTracker {
     }
 
     /**
-     * Returns how many outages are over: what a step takes along from its beginning.
-     *
-     * @return their number
+     * Returns the number of outages that have ended. The caller reads it before a step and passes it to {@link
+     * #failed}.
      */
     public synchronized long over() {
         return over;
     }
 
     /**
-     * Returns whether the store has been missed since some moment, which explains what else went wrong meanwhile.
+     * Returns whether an outage is in progress or has ended since an earlier time, which can explain other failures in
+     * that period.
      *
-     * @param since how many outages were over at that moment
-     * @return true if an outage lasts, or has ended since
+     * @param since the result of {@link #over()} at that time
      */
     public synchronized boolean anySince(long since) {
         return storeDown || over != since;
     }
 
-    /** Notes that the store keeps the application waiting. If an outage comes of that, the log has told of it already. */
+    /** Warns that the application is waiting for a slow store. If an outage follows, no second warning is logged. */
     public void silent() {
         if (firstWarning()) {
-            LOG.warn("the database has not answered yet; the application goes on, the engine waits");
+            LOG.warn("the database has not answered yet; the application continues while the engine waits");
         }
     }
 
@@ -89,12 +79,9 @@ public final class OutageTracker {
     }
 
     /**
-     * Notes a failed step.
+     * Records a failed step and returns the worker's backoff delay.
      *
-     * @param worker whose
-     * @param since how many outages were over when it began
-     * @param failure what it threw
-     * @return how long the worker pauses
+     * @param since the result of {@link #over()} when the step started
      */
     public Duration failed(String worker, long since, Throwable failure) {
         int count;
@@ -126,11 +113,7 @@ public final class OutageTracker {
         return backoff.pause(count);
     }
 
-    /**
-     * Notes a step that succeeded.
-     *
-     * @param worker whose
-     */
+    /** Records a successful step. */
     public void succeeded(String worker) {
         boolean nowUp;
         boolean news;
@@ -158,11 +141,7 @@ public final class OutageTracker {
         }
     }
 
-    /**
-     * Notes that a worker takes no more steps.
-     *
-     * @param worker which
-     */
+    /** Records that a worker has stopped. */
     public synchronized void ended(String worker) {
         forget(worker);
     }

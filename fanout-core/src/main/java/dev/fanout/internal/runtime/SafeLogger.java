@@ -26,58 +26,33 @@ public final class SafeLogger {
         this.logger = logger;
     }
 
-    /**
-     * Returns the logger of a class.
-     *
-     * @param owner the class, which names the SLF4J logger
-     * @return the logger
-     */
+    /** Returns the logger named after a class. */
     public static SafeLogger of(Class<?> owner) {
         return new SafeLogger(LoggerFactory.getLogger(owner));
     }
 
-    /**
-     * Logs at DEBUG.
-     *
-     * @param format an SLF4J format
-     * @param arguments its arguments, optionally followed by an exception
-     */
+    /** Logs at DEBUG. The last argument may be an exception. */
     public void debug(String format, @Nullable Object... arguments) {
         if (logger.isDebugEnabled()) {
             log(LocationAwareLogger.DEBUG_INT, logger::debug, format, arguments);
         }
     }
 
-    /**
-     * Logs at INFO.
-     *
-     * @param format an SLF4J format
-     * @param arguments its arguments, optionally followed by an exception
-     */
+    /** Logs at INFO. The last argument may be an exception. */
     public void info(String format, @Nullable Object... arguments) {
         if (logger.isInfoEnabled()) {
             log(LocationAwareLogger.INFO_INT, logger::info, format, arguments);
         }
     }
 
-    /**
-     * Logs at WARN.
-     *
-     * @param format an SLF4J format
-     * @param arguments its arguments, optionally followed by an exception
-     */
+    /** Logs at WARN. The last argument may be an exception. */
     public void warn(String format, @Nullable Object... arguments) {
         if (logger.isWarnEnabled()) {
             log(LocationAwareLogger.WARN_INT, logger::warn, format, arguments);
         }
     }
 
-    /**
-     * Logs at ERROR.
-     *
-     * @param format an SLF4J format
-     * @param arguments its arguments, optionally followed by an exception
-     */
+    /** Logs at ERROR. The last argument may be an exception. */
     public void error(String format, @Nullable Object... arguments) {
         if (logger.isErrorEnabled()) {
             log(LocationAwareLogger.ERROR_INT, logger::error, format, arguments);

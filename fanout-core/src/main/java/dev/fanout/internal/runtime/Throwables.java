@@ -11,20 +11,18 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What an exception of somebody else's code says. */
+/** Safely inspects exceptions thrown by application code. */
 public final class Throwables {
 
-    /** How many causes are looked at: nobody wraps more often than this. */
+    /** The maximum number of causes to inspect. */
     private static final int DEEPEST = 100;
 
     private Throwables() {}
 
     /**
-     * Describes an exception without the payload values that Jackson puts into its messages, also where application
-     * code has wrapped Jackson's exception. The exception's methods may throw, return null or recurse forever.
-     *
-     * @param cause the exception
-     * @return its text; its class where the text can't be had
+     * Describes an exception without the payload values that Jackson puts into its messages, even if application code
+     * has wrapped Jackson's exception. Falls back to the class name if the exception's methods throw or recurse
+     * forever.
      */
     public static String text(Throwable cause) {
         try {
@@ -72,10 +70,8 @@ public final class Throwables {
     }
 
     /**
-     * Returns whether what is stored can't be read: another attempt can't help. Causes may go in circles, go on for ever, or throw.
-     *
-     * @param cause the exception
-     * @return whether a {@link CodecException} is behind it
+     * Returns whether the cause chain contains a {@link CodecException}, in which case a retry cannot help. Tolerates a
+     * chain that is cyclic or endless, or whose {@code getCause} throws.
      */
     public static boolean isUnreadable(Throwable cause) {
         try {

@@ -29,11 +29,7 @@ public final class WarningThrottle {
         }
     }
 
-    /**
-     * Creates a throttle.
-     *
-     * @param clock a monotonic clock, in nanoseconds
-     */
+    /** Creates a throttle that uses a monotonic clock in nanoseconds. */
     public WarningThrottle(LongSupplier clock) {
         this.clock = clock;
     }
@@ -41,10 +37,7 @@ public final class WarningThrottle {
     /**
      * Logs a warning, at DEBUG if there have been too many of its kind.
      *
-     * @param log the caller's logger
      * @param kind what happened and to which child, as the summary states it: "child=search parked an entity"
-     * @param format the message, with SLF4J placeholders
-     * @param arguments the values of the placeholders
      */
     public void warn(SafeLogger log, String kind, String format, @Nullable Object... arguments) {
         if (admits(kind)) {

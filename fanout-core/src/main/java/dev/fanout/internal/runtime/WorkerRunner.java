@@ -8,11 +8,10 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the steps of one worker on the platform's threads, never two at a time.
- *
- * <p>States: IDLE (a timer may be set) → BUSY (a task is with the executor, or runs) → IDLE or BUSY again, and STOPPED. A
- * signal while BUSY is remembered, so that what was written before a signal is always seen by a step that begins after it.
- * Nothing holds a thread while it is IDLE.
+ * Runs the steps of one worker on the platform's threads, one at a time.
+ * <p>The runner alternates between IDLE (no thread is used; a timer may be set) and BUSY (a task is queued or running)
+ * until it is STOPPED. A signal received while BUSY triggers another step, so a write made before a signal is always
+ * seen by a step that starts after it.
  */
 public final class WorkerRunner {
 
@@ -32,20 +31,14 @@ public final class WorkerRunner {
     private boolean stopping;
     private Platform.@Nullable Timer timer;
 
-    /**
-     * Makes an activity that has not begun.
-     *
-     * @param platform time and threads
-     * @param worker whose steps to run
-     * @param outageTracker what becomes of failures
-     */
+    /** Creates an idle runner. The first signal starts it. */
     public WorkerRunner(Platform platform, Worker worker, OutageTracker outageTracker) {
         this.platform = platform;
         this.worker = worker;
         this.outageTracker = outageTracker;
     }
 
-    /** Asks for a step at once; begins the activity where it has not begun. */
+    /** Requests a step as soon as possible. */
     public synchronized void signal() {
         if (state == State.BUSY) {
             signalled = true;
@@ -54,23 +47,19 @@ public final class WorkerRunner {
         }
     }
 
-    /**
-     * Asks for a step after a while, unless one comes earlier.
-     *
-     * @param delay how long to wait
-     */
+    /** Requests a step after a delay. Other steps may run earlier. */
     public void signalAfter(Duration delay) {
         try {
             platform.schedule(delay, this::signal);
         } catch (RejectedExecutionException shutDown) {
-            // the engine is closed, and who appends goes on
+            // The engine is closed, which must not fail the caller's append.
         }
     }
 
     /**
-     * Ends the activity. A step that is running runs to its end.
+     * Stops the runner without interrupting a running step.
      *
-     * @return completed when no step runs and none will
+     * @return a future that completes when the last step has finished
      */
     public synchronized CompletableFuture<Void> stop() {
         stopping = true;
@@ -98,7 +87,7 @@ public final class WorkerRunner {
         }
     }
 
-    /** Lets the worker do what is left to do. MUST come after its last step. */
+    /** Calls {@link Worker#finish}. MUST be called after the last step. */
     public void finish() {
         worker.finish();
     }
@@ -121,7 +110,7 @@ public final class WorkerRunner {
             return nextStep;
         } catch (Throwable failure) {
             if (failure instanceof RejectedExecutionException && isStopping()) {
-                return NextStep.ON_SIGNAL; // the process is closed, and did not wait for this step
+                return NextStep.ON_SIGNAL; // The engine closed without waiting for this step.
             }
             return NextStep.after(worker.pause(outageTracker.failed(worker.name(), since, failure)));
         }
@@ -131,7 +120,7 @@ public final class WorkerRunner {
         return stopping;
     }
 
-    /** Returns whether to go on with another step on this thread. */
+    /** Returns whether to run another step on this thread. */
     private synchronized boolean settle(NextStep nextStep) {
         if (stopping) {
             end();
