@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres;
 
-/** What a store does about its schema when it is opened. */
+/** Controls whether a store migrates its schema when it opens. */
 public enum MigrationMode {
 
-    /** Brings the schema to this release where it is older or absent. Needs a role that may create it. */
+    /** Creates a missing schema and upgrades an older one. The database role needs the privileges to do so. */
     MIGRATE,
 
-    /** Changes nothing, and is refused where the schema is not of this release: for schemas that a DBA brings up. */
+    /**
+     * Changes nothing, and refuses to start unless the schema matches this release. Use it if a DBA manages the schema.
+     */
     VALIDATE
 }

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the threads of one platform, and knows them. An executor says that it has terminated while its last thread is
- * still on its way out; a host that looks for leaks after closing would find it, so the threads themselves are joined.
+ * Creates and tracks the threads of one platform, so that shutdown can join them. An executor reports termination while
+ * its last thread is still exiting, which an application's leak detector would notice.
  */
 final class PlatformThreads implements ThreadFactory {
 
@@ -34,16 +34,16 @@ final class PlatformThreads implements ThreadFactory {
         return thread;
     }
 
-    /** Whether a thread is one of these. */
+    /** Returns whether this factory created the thread. */
     boolean isOne(Thread thread) {
         return made.contains(thread);
     }
 
     /**
-     * Waits until every thread has ended, except the one that asks.
+     * Waits for all threads except the calling one to end.
      *
-     * @param deadline by {@link System#nanoTime()}
-     * @return whether they had ended in time
+     * @param deadline a value of {@link System#nanoTime()}
+     * @return whether they ended before the deadline
      */
     boolean join(long deadline) {
         for (Thread thread : made) {

@@ -52,24 +52,24 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store on PostgreSQL 15 or later. Made by {@link #of} on the application's own pool, or by {@link #connect} with a
- * small one of its own; what differs from the defaults is said by {@link Builder}. It serves one engine. Safe for use by
- * many threads.
+ * The store for PostgreSQL 15 or later. Create it with {@link #of} on the application's connection pool, with {@link
+ * #connect} on a small private pool, or with a {@link Builder} to change the defaults. A store serves one engine.
+ * Thread-safe.
  *
- * <p>Everything is in a schema of its own, {@code fanout} unless named otherwise, so that several services can share a
- * database. The application's {@code search_path}, its Flyway configuration and its tables are never touched.
+ * <p>All objects are in a dedicated schema, {@code fanout} by default, so several services can share a database. The
+ * store does not change the application's {@code search_path}, Flyway configuration or tables.
  *
- * <p>Nothing is connected to before {@link #open}.
+ * <p>The store opens no connection before {@link #open}.
  */
 public final class PostgresStore implements Store<Connection> {
 
-    /** What has been interrupted, or is about to end, gets so long. The engine has waited for the rest before. */
+    /** How long closing waits for interrupted or finishing tasks. The engine has already waited for all others. */
     private static final Duration STOP = Duration.ofMillis(500);
 
-    /** For the store's own pool. What its URL says comes before. */
+    /** The connect and login timeout of the private pool. A value in the URL takes precedence. */
     private static final Duration LOGIN = Duration.ofSeconds(5);
 
-    /** Leaves the application's own statements, in a transaction that it asks of fanout, their time. */
+    /** The socket timeout of the private pool. Long, because the application's statements may run on that pool too. */
     private static final Duration SOCKET = Duration.ofMinutes(1);
 
     private final SystemPlatform platform = SystemPlatform.create("worker");
@@ -118,9 +118,9 @@ public final class PostgresStore implements Store<Connection> {
     }
 
     /**
-     * Makes a store on the application's own pool, with the defaults.
+     * Creates a store with default settings on the application's connection pool.
      *
-     * @param dataSource any data source, of any pool size and autocommit default; it stays the application's to close
+     * @param dataSource a data source with any pool size and autocommit default; the store does not close it
      * @return the store
      */
     public static PostgresStore of(DataSource dataSource) {
@@ -128,11 +128,11 @@ public final class PostgresStore implements Store<Connection> {
     }
 
     /**
-     * Makes a store with a small pool of its own, closed with the store. Its connections have a {@code connectTimeout} and a
-     * {@code loginTimeout} of five seconds and a {@code socketTimeout} of one minute, unless the URL says otherwise.
+     * Creates a store with a private pool of four connections, which is closed with the store. Unless the URL overrides
+     * them, {@code connectTimeout} and {@code loginTimeout} are five seconds and {@code socketTimeout} is one minute.
      *
-     * @param url a JDBC URL of PostgreSQL; where it names several hosts, with {@code targetServerType=primary}
-     * @param user whom to connect as
+     * @param url a PostgreSQL JDBC URL; add {@code targetServerType=primary} if it names several hosts
+     * @param user the database user
      * @param password the password
      * @return the store
      */
@@ -154,18 +154,18 @@ public final class PostgresStore implements Store<Connection> {
         pool.addDataSourceProperty("connectTimeout", String.valueOf(LOGIN.toSeconds()));
         pool.addDataSourceProperty("loginTimeout", String.valueOf(LOGIN.toSeconds()));
         pool.addDataSourceProperty("socketTimeout", String.valueOf(SOCKET.toSeconds()));
-        // the database may be down now: the engine waits for it, not the application's start
+        // If the database is down, the engine waits for it. The application's startup must not fail or block.
         pool.setInitializationFailTimeout(-1);
-        // MUST be said: HikariCP asks its first connection, once, and a pool whose question got no answer gives out
-        // none ever
+        // MUST be set: otherwise HikariCP queries the isolation level once, on its first connection, and if that query
+        // fails the pool never returns a connection.
         pool.setTransactionIsolation("TRANSACTION_READ_COMMITTED");
         return pool;
     }
 
     /**
-     * Begins a store on the application's own pool that differs from the defaults.
+     * Returns a builder for a store on the application's connection pool.
      *
-     * @param dataSource any data source; it stays the application's to close
+     * @param dataSource any data source; the store does not close it
      * @return the builder
      */
     public static Builder builder(DataSource dataSource) {
@@ -173,12 +173,13 @@ public final class PostgresStore implements Store<Connection> {
     }
 
     /**
-     * Returns what a DBA runs where the library may not: schema, history, and a role each for processes that append and
-     * for those that also run relay and projections.
+     * Returns the install script for a DBA to run if the library may not migrate. It creates the schema, the migration
+     * history, and roles for readers, for processes that append, and for processes that also run the relay and
+     * projections.
      *
-     * <p>The roles are named {@code <schema>_reader}, {@code <schema>_appender} and {@code <schema>_runner}. Roles belong to
-     * the whole cluster, so two databases that run this script share them, and their members have access to both. The script
-     * warns in that case. Prefer {@link #script(String, String)}, with one prefix for each database.
+     * <p>The roles are named {@code <schema>_reader}, {@code <schema>_appender} and {@code <schema>_runner}. Roles
+     * belong to the whole cluster, so two databases that run this script share them, and their members have access to
+     * both. The script warns in that case. Prefer {@link #script(String, String)}, with one prefix for each database.
      *
      * @param schema the schema's name
      * @return SQL for psql, to be run in one transaction
@@ -336,7 +337,7 @@ public final class PostgresStore implements Store<Connection> {
         }
     }
 
-    /** For what may wait for a silent database: it ends by itself, and nobody waits with it. */
+    /** Runs an action on a daemon thread and waits at most {@link #STOP}, in case the database is unresponsive. */
     private static void briefly(Runnable action, String name) {
         Thread closer = new Thread(action, name);
         closer.setDaemon(true);
@@ -348,10 +349,10 @@ public final class PostgresStore implements Store<Connection> {
         }
     }
 
-    /** What a store differs in from the defaults. Not for use by several threads. */
+    /** Configures a {@link PostgresStore}. Not thread-safe. */
     public static final class Builder {
 
-        /** Of a pool that can't be asked: half of the smallest default among the usual ones. */
+        /** The default for a pool of unknown size: half of the smallest default size among common pools. */
         private static final int UNSEEN = 4;
 
         private final DataSource pool;
@@ -368,11 +369,11 @@ public final class PostgresStore implements Store<Connection> {
         }
 
         /**
-         * Names the schema.
+         * Sets the name of the schema.
          *
          * @param name 1 to 63 lower-case letters, digits or '_'; default {@code fanout}
-         * @return this
-         * @throws IllegalArgumentException if the name is not a plain lower-case name, or PostgreSQL's own
+         * @return this builder
+         * @throws IllegalArgumentException if the name is not a plain lower-case name, or is reserved by PostgreSQL
          */
         public Builder schema(String name) {
             this.schema = new SchemaName(Objects.requireNonNull(name, "name"));
@@ -380,10 +381,10 @@ public final class PostgresStore implements Store<Connection> {
         }
 
         /**
-         * Says what to do about the schema when the store is opened.
+         * Sets whether the store migrates or only validates the schema when it opens.
          *
          * @param value the mode; default {@link MigrationMode#MIGRATE}
-         * @return this
+         * @return this builder
          */
         public Builder migration(MigrationMode value) {
             this.mode = Objects.requireNonNull(value, "value");
@@ -391,14 +392,16 @@ public final class PostgresStore implements Store<Connection> {
         }
 
         /**
-         * Gives a source of connections beside the pool: for listening, heartbeats, queue lease renewal and migration. It is
-         * needed if the application's pool is not HikariCP, whose settings are copied, or connects through a transaction pooler
-         * such as PgBouncer. Without it such a store only polls. A login that
-         * is not answered is given up after five seconds; for a data source other than {@code PGSimpleDataSource}, set its
-         * {@code socketTimeout}, so that the attempt that was given up ends, too.
+         * Sets the source of unpooled connections for LISTEN, heartbeats, queue lease renewal and migration. It is
+         * needed if the application's pool is not HikariCP, whose settings the store copies, or connects through a
+         * transaction pooler such as PgBouncer. Without it, such a store only polls.
          *
-         * @param dataSource no pool: each connection is a new one. Straight to the server, past any transaction pooler
-         * @return this
+         * <p>The store abandons a login after five seconds. For a data source other than {@code PGSimpleDataSource},
+         * also set its {@code socketTimeout}, so that the abandoned attempt ends.
+         *
+         * @param dataSource an unpooled data source that connects directly to the server, bypassing any transaction
+         *     pooler
+         * @return this builder
          */
         public Builder direct(DataSource dataSource) {
             this.direct = Objects.requireNonNull(dataSource, "dataSource");
@@ -406,14 +409,15 @@ public final class PostgresStore implements Store<Connection> {
         }
 
         /**
-         * Says how many connections of the pool may be lent to transactional projections at a time, each for as long as a slab
-         * takes. What else the engine does needs the others for a moment at a time: without any left, relay and children would wait
-         * for user code. Deliveries beyond this wait their turn without a connection.
+         * Limits how many pooled connections transactional projections may hold at a time. Each delivery holds one for
+         * a whole batch. The engine needs the remaining connections briefly for its own statements; with none left, the
+         * relay and other children would wait for application code. Deliveries over the limit wait without holding a
+         * connection.
          *
-         * @param atOnce at least 1; default half of a HikariCP pool's {@code maximumPoolSize}, and at least 1; 4 of any other pool,
-         *     whose size can't be asked
-         * @return this
-         * @throws IllegalArgumentException if it is less than 1
+         * @param atOnce at least 1; the default is half of a HikariCP pool's {@code maximumPoolSize} (at least 1), or 4
+         *     for any other pool
+         * @return this builder
+         * @throws IllegalArgumentException if the limit is less than 1
          */
         public Builder transactionalDeliveries(int atOnce) {
             if (atOnce < 1) {
@@ -424,10 +428,11 @@ public final class PostgresStore implements Store<Connection> {
         }
 
         /**
-         * Sets the interceptor that wraps the transactions of transactional projections. The Spring Boot starter sets one.
+         * Sets the interceptor that wraps the transactions of transactional projections. The Spring Boot starter sets
+         * one.
          *
          * @param value the interceptor, which replaces an earlier one; by default there is none
-         * @return this
+         * @return this builder
          */
         public Builder deliveryInterceptor(DeliveryInterceptor value) {
             this.interceptor = Objects.requireNonNull(value, "value");
@@ -444,7 +449,7 @@ public final class PostgresStore implements Store<Connection> {
         }
 
         /**
-         * Makes the store. Connects to nothing yet.
+         * Creates the store, without connecting to the database.
          *
          * @return the store
          */

@@ -5,9 +5,8 @@ import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 
 /**
- * A cryptographic random source that fetches its bits by the page: every append draws two numbers for its event's id,
- * and needs no call to the system for each. Safe for use by
- * many threads.
+ * A cryptographic random source that buffers 2 KiB. Every event id takes two numbers, and the buffer avoids a system
+ * call for each. Thread-safe.
  */
 final class Randomness {
 
@@ -16,7 +15,7 @@ final class Randomness {
     private final SecureRandom source = new SecureRandom();
     private final ByteBuffer page = ByteBuffer.allocate(PAGE).limit(0);
 
-    /** Returns 64 random bits, never given before. */
+    /** Returns 64 new random bits. */
     synchronized long next() {
         if (!page.hasRemaining()) {
             source.nextBytes(page.array());

@@ -6,11 +6,11 @@ import java.sql.SQLException;
 import java.util.Objects;
 
 /**
- * Says that PostgreSQL refused a statement for a reason that is none of this library's: a serialization failure, a
- * deadlock with the application's own locks, a statement timeout, a transaction that had failed before.
+ * Thrown when PostgreSQL rejects a statement for a reason outside this library, such as a serialization failure, a
+ * deadlock with the application's locks, a statement timeout or an already aborted transaction.
  *
- * <p>Thrown out of an append, it leaves the application's transaction as PostgreSQL left it: failed. Roll back; where
- * {@link #retryable()}, run the transaction again. The driver's exception is the cause.
+ * <p>If an append throws it, the application's transaction is aborted. Roll it back, and run it again if {@link
+ * #retryable()} is true. The cause is the driver's exception.
  */
 public final class SqlFailedException extends FanoutException {
 
@@ -19,9 +19,9 @@ public final class SqlFailedException extends FanoutException {
     private final String sqlState;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
-     * @param what what was tried
+     * @param what the operation that failed
      * @param cause the driver's exception
      */
     public SqlFailedException(String what, SQLException cause) {
@@ -38,18 +38,18 @@ public final class SqlFailedException extends FanoutException {
     }
 
     /**
-     * Returns what PostgreSQL answered.
+     * Returns PostgreSQL's error code.
      *
-     * @return the five characters of the SQLState, or nothing where the driver gave none
+     * @return the five-character SQLState, or an empty string if the driver reported none
      */
     public String sqlState() {
         return sqlState;
     }
 
     /**
-     * Says whether the same transaction, run again from its beginning, may succeed.
+     * Returns whether the transaction may succeed if it is run again from the start.
      *
-     * @return whether it was a serialization failure or a deadlock (class 40)
+     * @return true for a serialization failure or a deadlock (SQLState class 40)
      */
     public boolean retryable() {
         return sqlState.startsWith("40");

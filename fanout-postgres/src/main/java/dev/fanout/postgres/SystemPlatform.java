@@ -14,18 +14,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The platform of a real process: the system's monotonic clock, threads made as they are needed, one timer thread, and
- * a cryptographic random source. All threads are daemons and named {@code fanout-<name>-<n>}; none exists before the
- * first task, and none is left after {@link #shutdown}.
+ * The production {@link Platform}: the system's monotonic clock, threads created on demand, one timer thread and a
+ * cryptographic random source. All threads are daemons named {@code fanout-<name>-<n>}. None exists before the first
+ * task or after {@link #shutdown}.
  *
- * <p>Safe for use by many threads. After {@link #shutdown} it refuses tasks with a {@link
+ * <p>Thread-safe. After {@link #shutdown}, it rejects tasks with a {@link
  * java.util.concurrent.RejectedExecutionException}.
  */
 public final class SystemPlatform implements Platform {
 
     private static final Logger LOG = LoggerFactory.getLogger(SystemPlatform.class);
 
-    /** Long enough for the next step of a busy worker to find a thread, short enough that an idle host sees few. */
+    /** Long enough for a busy worker's next step to reuse a thread, and short enough to keep few threads when idle. */
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(5);
 
     private final Randomness random = new Randomness();
@@ -35,18 +35,18 @@ public final class SystemPlatform implements Platform {
 
     private SystemPlatform(String name) {
         this.threads = new PlatformThreads("fanout-" + name + "-");
-        // no queue and no upper bound: a task that waits behind one that blocks in a store could wait for ever
+        // No queue and no thread limit: a task queued behind another that blocks in the store could wait forever.
         this.pool = new ThreadPoolExecutor(
                 0, Integer.MAX_VALUE, KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS, new SynchronousQueue<>(), threads);
         this.timer = new ScheduledThreadPoolExecutor(1, threads);
-        // a worker that is woken calls its timer off: without this the queue would keep every one of them until due
+        // A woken worker cancels its timer. Without this policy, cancelled timers stay queued until they are due.
         timer.setRemoveOnCancelPolicy(true);
     }
 
     /**
-     * Makes a platform, with no thread yet.
+     * Creates a platform, without starting a thread.
      *
-     * @param name what its threads are called after {@code fanout-}, for people who read thread dumps
+     * @param name the part of each thread name after {@code fanout-}
      * @return the platform
      */
     public static SystemPlatform create(String name) {
@@ -85,11 +85,10 @@ public final class SystemPlatform implements Platform {
     }
 
     /**
-     * Refuses new tasks, forgets timers that are not due, waits for running tasks, and interrupts those that have not
-     * ended in time.
+     * Rejects new tasks, cancels pending timers and waits for running tasks. Interrupts tasks that exceed the timeout.
      *
-     * @param timeout how long to wait at the most
-     * @return whether all tasks had ended in time
+     * @param timeout the maximum time to wait
+     * @return whether all tasks ended in time
      */
     @Override
     public boolean shutdown(Duration timeout) {
@@ -103,17 +102,17 @@ public final class SystemPlatform implements Platform {
         return ended;
     }
 
-    /** The timer thread is shared: a task that fails is reported and takes nothing with it. */
+    /** Logs a task's failure, so that it does not affect other tasks on the shared timer thread. */
     private static void run(Runnable task) {
         try {
             task.run();
         } catch (RuntimeException e) {
-            LOG.warn("a timer task failed; the engine goes on with the next", e);
+            LOG.warn("a timer task failed; the engine continues with the next one", e);
         }
     }
 
     private static long nanos(Duration duration) {
-        // half of the range, so that adding the current time can't overflow
+        // Half of the range, so that adding the current time cannot overflow.
         Duration longest = Duration.ofNanos(Long.MAX_VALUE / 2);
         return duration.compareTo(longest) < 0 ? duration.toNanos() : longest.toNanos();
     }

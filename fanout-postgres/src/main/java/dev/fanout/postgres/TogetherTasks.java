@@ -8,8 +8,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Tasks that are run several at a time, with one thread waiting for all of them. That thread takes part, so that they are all
- * done even if there is no other: the executor may be shut down, or the system have no more threads.
+ * Runs tasks in parallel and waits for all of them. The calling thread runs tasks too, so they complete even if the
+ * executor is shut down or the system cannot create threads.
  */
 final class TogetherTasks {
 
@@ -52,7 +52,7 @@ final class TogetherTasks {
         }
     }
 
-    /** MUST wait through an interrupt: whoever asked goes on as if nothing of it ran any more. */
+    /** MUST keep waiting after an interrupt, because the caller assumes that no task is still running. */
     private void awaitOthers() {
         boolean interrupted = false;
         while (true) {

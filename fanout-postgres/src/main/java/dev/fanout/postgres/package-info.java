@@ -1,5 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
- * The store on PostgreSQL. Start at {@code PostgresStore}.
+ * The PostgreSQL store. See {@code PostgresStore}.
  *
  * @serial exclude
  */

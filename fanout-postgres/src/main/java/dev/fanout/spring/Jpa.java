@@ -8,8 +8,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * What only a JPA provider knows. Within the one call in which Spring has it commit, it runs callbacks of its own: those of
- * the flush, before the commit, and others after it.
+ * Detects a JPA transaction that has already ended. During Spring's single commit call, a JPA provider runs its own
+ * callbacks both before the commit (the flush) and after it, and only the provider can distinguish the two.
  */
 final class Jpa {
 
@@ -18,7 +18,9 @@ final class Jpa {
 
     private Jpa() {}
 
-    /** Whether the manager's transaction on this thread is a provider's, and that one has ended it. */
+    /**
+     * Returns whether the calling thread has a JPA transaction of this manager that the provider has already ended.
+     */
     static boolean hasEnded(PlatformTransactionManager manager) {
         return PRESENT
                 && manager instanceof ResourceTransactionManager owner

@@ -14,11 +14,11 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The transactions on one data source that have begun and not ended.
+ * Tracks the active transactions of one data source.
  *
- * <p>Each is known by the holder of its connection, which Spring binds to the thread: so one that is suspended is out of
- * sight until it is resumed. The holder stays bound while the callbacks after the end run, and nothing that Spring shows
- * tells those from the time before. Hence the first of all callbacks is ours.
+ * <p>Transactions are keyed by the connection holder that Spring binds to the thread, so a suspended transaction is not
+ * found until it resumes. The holder stays bound during after-completion callbacks, and Spring has no API to detect
+ * that phase. This class therefore registers a callback with the highest precedence.
  */
 final class LiveTransactions implements TransactionExecutionListener {
 
@@ -46,19 +46,19 @@ final class LiveTransactions implements TransactionExecutionListener {
         }
     }
 
-    /** Makes the thread's transaction one whose commit is told, or refuses. */
+    /** Arranges for the relay to be notified when the thread's transaction commits. Throws if there is none. */
     void join() {
         Object holder = TransactionSynchronizationManager.getResource(dataSource);
         Live live = holder == null ? null : byHolder.get(holder);
         if (live == null || Jpa.hasEnded(manager)) {
             throw new AppendRefusedException("the transaction manager has no live transaction on this data source and"
                     + " thread, so nothing would commit an append: append within @Transactional before the commit,"
-                    + " or after it in a transaction of its own (REQUIRES_NEW)");
+                    + " or after it in a new transaction (REQUIRES_NEW)");
         }
         live.joined = true;
     }
 
-    /** One transaction; only its own thread sees it. */
+    /** The state of one transaction. Confined to that transaction's thread. */
     private final class Live implements TransactionSynchronization, PriorityOrdered {
 
         private final Object holder;

@@ -16,13 +16,13 @@ import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /**
- * Appends within the transaction that Spring runs on the calling thread, and refuses where there is none.
+ * Appends in the Spring transaction of the calling thread, and throws if there is none.
  *
- * <p>In {@code afterCommit}, and in a {@code @TransactionalEventListener}, Spring still hands out the connection of the
- * transaction that is over. Through JDBC it looks alive, yet no commit follows, and what is appended through it is lost.
- * This class hears from the transaction manager when a transaction begins and ends, and so can tell.
+ * <p>In {@code afterCommit} and in a {@code @TransactionalEventListener}, Spring still returns the connection of the
+ * completed transaction. JDBC reports it as active, but no commit follows, so events appended through it would be lost.
+ * This class detects that case by listening to the transaction manager.
  *
- * <p>The timeout of a Spring transaction does not apply to an append. Safe for use by many threads.
+ * <p>The timeout of a Spring transaction does not apply to an append. Thread-safe.
  */
 public final class SpringAppender {
 
@@ -37,30 +37,30 @@ public final class SpringAppender {
     }
 
     /**
-     * Makes an appender for the transactions that a manager begins from now on. Call it once, before other threads use the
-     * manager: it adds a listener to it, which stays.
+     * Creates an appender for the transactions that a manager begins from now on. Call it once, before other threads
+     * use the manager, because it adds a permanent listener to the manager.
      *
-     * @param fanout what is appended to
+     * @param fanout the engine to append to
      * @param dataSource the data source whose transactions the manager runs
-     * @param manager a manager that lends its connection to plain JDBC, as {@code JdbcTransactionManager} and {@code
-     *     JpaTransactionManager} do, and whose synchronization is not turned off
+     * @param manager a manager that exposes its connection to plain JDBC, such as {@code JdbcTransactionManager} or
+     *     {@code JpaTransactionManager}, with transaction synchronization enabled
      * @return the appender
-     * @throws IllegalArgumentException if the manager takes no listeners
+     * @throws IllegalArgumentException if the manager does not support listeners
      */
     public static SpringAppender of(
             Fanout<Connection> fanout, DataSource dataSource, PlatformTransactionManager manager) {
         Objects.requireNonNull(fanout, "fanout");
         Objects.requireNonNull(dataSource, "dataSource");
         if (!(Objects.requireNonNull(manager, "manager") instanceof ConfigurableTransactionManager telling)) {
-            throw new IllegalArgumentException(manager.getClass().getName() + " does not tell when a transaction"
-                    + " begins: hand in the JdbcTransactionManager or JpaTransactionManager behind it");
+            throw new IllegalArgumentException(manager.getClass().getName() + " does not report when a transaction"
+                    + " begins: pass the underlying JdbcTransactionManager or JpaTransactionManager");
         }
         SpringAppender appender = new SpringAppender(fanout, unwrapped(dataSource), manager);
         telling.addListener(appender.transactions);
         return appender;
     }
 
-    /** A manager knows its transactions by what is behind this kind of proxy. */
+    /** Unwraps the proxy, because a manager binds its transactions to the target data source. */
     private static DataSource unwrapped(DataSource dataSource) {
         return dataSource instanceof TransactionAwareDataSourceProxy proxy
                 ? Objects.requireNonNull(proxy.getTargetDataSource(), "the proxy's target")
@@ -68,24 +68,25 @@ public final class SpringAppender {
     }
 
     /**
-     * Appends to one entity, as {@link Fanout#append(Object, Append)} does. This process's relay is told of the commit.
+     * Appends to one entity, like {@link Fanout#append(Object, Append)}, and notifies the local relay after the commit.
      *
-     * @param append what to append
-     * @return what was written
-     * @throws VersionConflictException if the entity has another version than expected; nothing was written
-     * @throws AppendRefusedException if it can't be appended as asked, or the thread has no live transaction that can write
+     * @param append the events to append
+     * @return the appended events
+     * @throws VersionConflictException if the entity's version is not the expected one; nothing was written
+     * @throws AppendRefusedException if the append is invalid, or the thread has no active, writable transaction
      */
     public Appended append(Append append) {
         return append(List.of(Objects.requireNonNull(append, "append"))).get(0);
     }
 
     /**
-     * Appends to many entities, as {@link Fanout#append(Object, List)} does. This process's relay is told of the commit.
+     * Appends to many entities, like {@link Fanout#append(Object, List)}, and notifies the local relay after the
+     * commit.
      *
-     * @param batch what to append; one entity may occur many times
-     * @return what was written, for each append of the batch in its order
-     * @throws VersionConflictException if an entity has another version than expected; nothing of the batch was written
-     * @throws AppendRefusedException if it can't be appended as asked, or the thread has no live transaction that can write
+     * @param batch the appends; an entity may occur more than once
+     * @return one result for each append, in the order of the batch
+     * @throws VersionConflictException if an entity's version is not the expected one; nothing of the batch was written
+     * @throws AppendRefusedException if an append is invalid, or the thread has no active, writable transaction
      */
     public List<Appended> append(List<Append> batch) {
         transactions.join();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** For hosts whose transactions are Spring's; needs {@code spring-jdbc} 6.1 or later. Start at {@code SpringAppender}. */
+/** Appends in Spring-managed transactions. Requires {@code spring-jdbc} 6.1 or later. See {@code SpringAppender}. */
 @NullMarked
 package dev.fanout.spring;
 

@@ -14,21 +14,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a slab changes: the newest share of each entity, and the differences that follow for groups. A group that a thousand events
- * touch is one difference. Both are sorted, so that all writers go through them in one order.
+ * The changes that a batch makes to a rollup: the newest share of each entity, and one net difference for each affected
+ * group. Both maps are sorted, so that all writers process rows in the same order.
  *
- * <p>This is all that a {@link Rollup} decides, apart from its tables: for whoever keeps the rows elsewhere, as the testkit's simulator does.
+ * <p>This is the logic of a {@link Rollup} without its tables. Use it to store the rows elsewhere, as the testkit's
+ * simulator does.
  *
- * @param shares the new shares, of entities that have one
- * @param differences what they add to groups, without those that they leave as they were
+ * @param shares the new share of each entity that changed
+ * @param differences the net change of each group; unchanged groups are omitted
  */
 public record Changes(SortedMap<EntityRef, Share> shares, SortedMap<Group, Difference> differences) {
 
     /**
-     * A group of one tenant's.
+     * Identifies a group within a tenant.
      *
-     * @param tenant whose
-     * @param name its name
+     * @param tenant the tenant
+     * @param name the group's name
      */
     public record Group(String tenant, String name) implements Comparable<Group> {
 
@@ -42,10 +43,10 @@ public record Changes(SortedMap<EntityRef, Share> shares, SortedMap<Group, Diffe
     }
 
     /**
-     * What a group gains; below zero where more was taken away.
+     * The net change of a group. Either value may be negative.
      *
-     * @param entities how many came into it
-     * @param amount what they brought
+     * @param entities the change in the number of entities
+     * @param amount the change in the sum of their amounts
      */
     public record Difference(long entities, BigDecimal amount) {
 
@@ -59,11 +60,11 @@ public record Changes(SortedMap<EntityRef, Share> shares, SortedMap<Group, Diffe
     }
 
     /**
-     * Folds a slab.
+     * Reduces a batch to the newest share of each entity.
      *
-     * @param slab the events, in any order
-     * @param contribution says what an event's entity adds as of that event
-     * @return the newest share that the slab has for each of its entities
+     * @param slab the batch of events, in any order
+     * @param contribution returns an entity's contribution as of an event
+     * @return the newest share of each entity in the batch
      */
     public static SortedMap<EntityRef, Share> newest(
             Collection<Event> slab, Function<Event, Contribution> contribution) {
@@ -79,11 +80,11 @@ public record Changes(SortedMap<EntityRef, Share> shares, SortedMap<Group, Diffe
     }
 
     /**
-     * Compares with what is held.
+     * Compares the shares of a batch with the stored ones.
      *
-     * @param newest the newest shares of a slab
-     * @param held the shares of the same entities as they are stored, of those that have one
-     * @return what is to be written, in one transaction
+     * @param newest the newest shares of the batch
+     * @param held the stored shares of the same entities, where they exist
+     * @return the changes, which must be written in one transaction
      */
     public static Changes between(SortedMap<EntityRef, Share> newest, Map<EntityRef, Share> held) {
         SortedMap<EntityRef, Share> shares = new TreeMap<>();

@@ -6,14 +6,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.math.BigDecimal;
 import java.util.Objects;
 
-/** What an entity adds to a {@link Rollup} as of an event. */
+/** An entity's contribution to a {@link Rollup} as of an event. */
 public sealed interface Contribution {
 
     /**
-     * The entity is in a group, and in no other.
+     * The entity belongs to exactly this group.
      *
-     * @param group the group's name, 1 to 512 characters; groups of different tenants are different groups
-     * @param amount what the entity adds to the group's sum; at most 100 digits before and 100 behind the point
+     * @param group the group's name, 1 to 512 characters; names are scoped to the tenant
+     * @param amount the entity's part of the group's sum; at most 100 digits on each side of the decimal point
      */
     record Member(String group, BigDecimal amount) implements Contribution {
 
@@ -21,10 +21,10 @@ public sealed interface Contribution {
         private static final int DIGITS = 100;
 
         /**
-         * Checks both.
+         * Validates the group and the amount.
          *
-         * @throws IllegalArgumentException if the group is empty, too long, or holds a character that PostgreSQL can't store, or
-         *     the amount has too many digits
+         * @throws IllegalArgumentException if the group is empty, too long or contains a character that PostgreSQL
+         *     cannot store, or if the amount has too many digits
          */
         public Member {
             if (group.isEmpty()
@@ -35,18 +35,19 @@ public sealed interface Contribution {
                         + LONGEST + ", and neither the NUL character nor half of a surrogate pair");
             }
             if (amount.scale() > DIGITS || (long) amount.precision() - amount.scale() > DIGITS) {
-                throw new IllegalArgumentException("invalid amount of " + amount.precision() + " digits, "
-                        + amount.scale() + " of them behind the point: use at most " + DIGITS + " on either side");
+                throw new IllegalArgumentException(
+                        "invalid amount of " + amount.precision() + " digits, " + amount.scale()
+                                + " of them after the decimal point: use at most " + DIGITS + " on either side");
             }
         }
     }
 
-    /** The entity is in no group any more. Said of each tombstone, without asking. */
+    /** The entity belongs to no group. Every tombstone has this contribution implicitly. */
     record Nothing() implements Contribution {
         private static final Nothing INSTANCE = new Nothing();
     }
 
-    /** The event says nothing about it: what the entity added before stays. */
+    /** The event does not affect the rollup, and the entity's previous contribution remains. */
     record Unchanged() implements Contribution {
         private static final Unchanged INSTANCE = new Unchanged();
     }
@@ -66,7 +67,7 @@ public sealed interface Contribution {
      * Puts the entity into a group, with an amount.
      *
      * @param group the group's name
-     * @param amount what it adds to the group's sum: all of it, not the change
+     * @param amount the entity's current amount, not the change
      * @return the contribution
      * @throws IllegalArgumentException as {@link Member} does
      */
@@ -78,7 +79,7 @@ public sealed interface Contribution {
      * Puts the entity into a group, with an amount.
      *
      * @param group the group's name
-     * @param amount what it adds to the group's sum: all of it, not the change
+     * @param amount the entity's current amount, not the change
      * @return the contribution
      * @throws IllegalArgumentException as {@link Member} does
      */
@@ -87,7 +88,7 @@ public sealed interface Contribution {
     }
 
     /**
-     * Takes the entity out of whatever group it is in.
+     * Removes the entity from its group, if it has one.
      *
      * @return the contribution
      */
@@ -96,7 +97,7 @@ public sealed interface Contribution {
     }
 
     /**
-     * Leaves the entity where it is.
+     * Keeps the entity's previous contribution.
      *
      * @return the contribution
      */

@@ -19,7 +19,8 @@ import java.util.SortedMap;
 import java.util.function.Function;
 
 /**
- * Counts entities by group, and sums an amount of each: a projection that keeps its totals in the primary's database.
+ * A projection that counts entities by group and sums an amount for each group. It keeps the totals in the store's
+ * database.
  *
  * <pre>{@code
  * Rollup stock = Rollup.named("stock", event -> {
@@ -30,21 +31,22 @@ import java.util.function.Function;
  * Optional<Total> hamburg = stock.total(connection, "hamburg");
  * }</pre>
  *
- * <p>An entity is in one group at a time, or in none. Its event says where it is now and with what amount, not what changed; the
- * rollup keeps that with the event's version, and applies the difference between the new and the old in the transaction of the
- * delivery. So totals are right whatever comes twice, late or in another order, and can be filled again from history.
+ * <p>An entity belongs to at most one group at a time. Each event gives the entity's current group and amount, not a
+ * change. The rollup stores that share with the event's version, and applies the difference from the previous share in
+ * the delivery's transaction. Totals therefore stay correct with duplicate, late or reordered events, and can be
+ * rebuilt from history.
  *
- * <p>A slab of events costs two round trips and one write for each group and entity in it. Partitions that meet in a group
- * wait for each other neither there nor anywhere else.
+ * <p>A batch costs two round trips, and one write for each group and entity in it. Partitions do not block each other,
+ * even when they update the same group.
  *
- * <p>The totals of all rollups are in the view {@code rollup_total} of the store's schema, for queries of the application's own:
- * {@code rollup}, {@code tenant}, {@code group_id}, {@code entities}, {@code amount}, {@code lowest}, {@code highest}.
+ * <p>To query totals with SQL, use the view {@code rollup_total} in the store's schema. Its columns are {@code rollup},
+ * {@code tenant}, {@code group_id}, {@code entities}, {@code amount}, {@code lowest} and {@code highest}.
  *
- * <p>Immutable, and safe for use by many threads. One rollup belongs to one child.
+ * <p>Immutable and thread-safe. Use each rollup for only one child.
  */
 public final class Rollup implements TransactionalProjection<Connection> {
 
-    /** The schema of a {@code PostgresStore} that is given no other. */
+    /** The default schema of {@code PostgresStore}. */
     private static final String SCHEMA = "fanout";
 
     private static final int LONGEST = 127;
@@ -60,11 +62,12 @@ public final class Rollup implements TransactionalProjection<Connection> {
     }
 
     /**
-     * Makes a rollup in the schema {@code fanout}.
+     * Creates a rollup in the schema {@code fanout}.
      *
-     * @param name its name, which its rows bear, 1 to 127 characters; one with other contributions needs another name, or a rebuild
-     * @param contribution says what an event's entity adds as of that event, from nothing but the event; not asked about tombstones,
-     *     whose entities add nothing. What it throws is a failure of the event
+     * @param name the name under which its rows are stored, 1 to 127 characters; if the contribution function changes,
+     *     use a new name or rebuild
+     * @param contribution returns an entity's contribution as of an event, and must depend only on that event. It is
+     *     not called for tombstones, which contribute nothing. An exception counts as a failure of the event
      * @return the rollup
      * @throws IllegalArgumentException if the name is empty or too long
      */
@@ -77,11 +80,11 @@ public final class Rollup implements TransactionalProjection<Connection> {
     }
 
     /**
-     * Puts the rollup into another schema.
+     * Returns a copy of this rollup that uses another schema.
      *
-     * @param schema the schema of the store, as {@code PostgresStore.builder(..).schema(..)} has it
-     * @return a rollup of the same name there
-     * @throws IllegalArgumentException if it is not a plain lower-case name
+     * @param schema the store's schema, as passed to {@code PostgresStore.builder(..).schema(..)}
+     * @return a rollup with the same name in that schema
+     * @throws IllegalArgumentException if the schema is not a plain lower-case name
      */
     public Rollup schema(String schema) {
         return new Rollup(name, contribution, new SchemaName(schema));
@@ -117,10 +120,10 @@ public final class Rollup implements TransactionalProjection<Connection> {
     /**
      * Reads the total of a group of the default tenant.
      *
-     * @param connection any connection to the primary or a replica; within a transaction, as that one sees it
+     * @param connection a connection to the primary or a replica; the query joins its transaction, if any
      * @param group the group's name
-     * @return the total; empty if nothing is in the group
-     * @throws SQLException if it could not be read
+     * @return the total, or empty if the group has no entities
+     * @throws SQLException if the query fails
      */
     public Optional<Total> total(Connection connection, String group) throws SQLException {
         return total(connection, EntityRef.DEFAULT_TENANT, group);
@@ -129,11 +132,11 @@ public final class Rollup implements TransactionalProjection<Connection> {
     /**
      * Reads the total of a group.
      *
-     * @param connection any connection to the primary or a replica; within a transaction, as that one sees it
-     * @param tenant whose group
+     * @param connection a connection to the primary or a replica; the query joins its transaction, if any
+     * @param tenant the group's tenant
      * @param group the group's name
-     * @return the total; empty if nothing is in the group
-     * @throws SQLException if it could not be read
+     * @return the total, or empty if the group has no entities
+     * @throws SQLException if the query fails
      */
     public Optional<Total> total(Connection connection, String tenant, String group) throws SQLException {
         return tables.total(tenant, group, connection);

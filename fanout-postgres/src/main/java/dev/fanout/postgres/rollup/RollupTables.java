@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of one rollup. What a slab reads and what it writes is a round trip each, however many entities it has. */
+/** Reads and writes the rows of one rollup. A batch of any size takes one round trip to read and one to write. */
 final class RollupTables {
 
     private final String rollup;
@@ -30,7 +30,7 @@ final class RollupTables {
         this.statements = statements;
     }
 
-    /** Reads the shares of entities, of those that have one. */
+    /** Reads the stored shares. Entities without one are omitted. */
     Map<EntityRef, Share> held(Collection<EntityRef> some, Connection tx) throws SQLException {
         List<EntityRef> entities = List.copyOf(some);
         try (PreparedStatement read = prepare(tx, "rollup/read-members")) {
@@ -50,7 +50,7 @@ final class RollupTables {
         return group == null ? null : new Member(group, row.getBigDecimal(4));
     }
 
-    /** Writes what a slab changes, given the shares that it was compared with. */
+    /** Writes the changes of a batch. {@code held} contains the stored shares that they were computed from. */
     void write(Changes changes, Map<EntityRef, Share> held, Connection tx) throws SQLException {
         List<EntityRef> entities = List.copyOf(changes.shares().keySet());
         List<Share> shares = List.copyOf(changes.shares().values());

@@ -4,14 +4,14 @@ package dev.fanout.postgres.rollup;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an entity adds to a rollup, and since which of its versions.
+ * An entity's contribution to a rollup, with the entity version that set it.
  *
- * @param version the version that said so; one that is not above it says nothing new
- * @param member the group and the amount; null for nothing
+ * @param version the entity's version; events at or below it are ignored
+ * @param member the group and the amount, or null if the entity is in no group
  */
 public record Share(long version, Contribution.@Nullable Member member) {
 
-    /** Of an entity that the rollup has not met. */
+    /** The share of an entity that the rollup has not seen. */
     static final Share NONE = new Share(0, null);
 
     @Nullable
@@ -19,7 +19,7 @@ public record Share(long version, Contribution.@Nullable Member member) {
         return member == null ? null : member.group();
     }
 
-    /** In digits. */
+    /** Returns the amount in plain decimal notation. */
     @Nullable
     String amount() {
         return member == null ? null : member.amount().toPlainString();

@@ -4,9 +4,9 @@ package dev.fanout.postgres.rollup;
 import java.math.BigDecimal;
 
 /**
- * The total of a group that at least one entity is in.
+ * The total of a non-empty group.
  *
- * @param count how many entities are in it, at least 1
+ * @param count the number of entities, at least 1
  * @param sum the sum of their amounts
  * @param lowest the lowest amount
  * @param highest the highest amount

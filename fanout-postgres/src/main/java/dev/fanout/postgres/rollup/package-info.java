@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Totals across entities, kept in the primary's own database. Start at {@code Rollup}. */
+/** Counts and sums across entities, kept in the store's database. See {@code Rollup}. */
 @NullMarked
 package dev.fanout.postgres.rollup;
 

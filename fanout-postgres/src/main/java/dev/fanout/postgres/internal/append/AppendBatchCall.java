@@ -20,8 +20,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The call of the database's append for a batch. Appends, events and routes travel as one array per column; events and
- * routes name their append by its number in the batch, from 1.
+ * Calls the database's batch append function. Appends, events and routes are bound as one array per column. Events and
+ * routes refer to their append by its 1-based index in the batch.
  */
 final class AppendBatchCall {
 
@@ -155,7 +155,9 @@ final class AppendBatchCall {
         return value.isPresent() ? value.getAsLong() : null;
     }
 
-    /** A refusal is the last row, and makes those before it void: so the rows are read to the end before any counts. */
+    /**
+     * Reads all rows before returning a result, because a conflict is the last row and invalidates the earlier ones.
+     */
     private static List<Result> answers(List<EntityAppend> batch, ResultSet rows) throws SQLException {
         Result[] results = new Result[batch.size()];
         while (rows.next()) {

@@ -26,8 +26,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The append to one entity: the usual one as one statement, any other, and any that was refused, by the database's
- * function: what goes in, and what its answer means.
+ * Appends to one entity. Tries the single-statement fast path ({@link AppendOneCall}) if the append qualifies. Calls
+ * the database's append function otherwise, or if the fast path wrote nothing.
  */
 public final class AppendCall {
 
@@ -111,7 +111,7 @@ public final class AppendCall {
         return append.events().get(append.events().size() - 1);
     }
 
-    /** A deleted entity has no state, whatever was given with its tombstone. */
+    /** Returns the state to store. A deleted entity has none, even if the tombstone came with one. */
     static @Nullable String state(EntityAppend append) {
         return last(append).deleted() ? null : append.state().orElse(null);
     }
@@ -124,7 +124,7 @@ public final class AppendCall {
         }
     }
 
-    /** Three parameters: the lane's lock, its channel, and whether to notify in any case. */
+    /** Binds three parameters: the lane's wake lock key, its channel, and whether to notify unconditionally. */
     static void bindWake(PreparedStatement call, int at, StoreContext storeContext, Connection tx, int lane)
             throws SQLException {
         WakeMode mode = storeContext.settings().wakeMode();
@@ -139,7 +139,7 @@ public final class AppendCall {
         call.setBoolean(at + 2, mode == WakeMode.ALWAYS);
     }
 
-    /** As {@link #bindWake}, for all lanes of the routes. */
+    /** Like {@link #bindWake}, for all lanes of the routes. Returns the number of parameters bound. */
     public static int bindWakes(
             PreparedStatement call, int at, StoreContext storeContext, Connection tx, Collection<Route> routes)
             throws SQLException {
@@ -161,7 +161,7 @@ public final class AppendCall {
         return 3;
     }
 
-    /** All events of an append go the same ways. */
+    /** Returns the routes of an append, which must be the same for all its events. */
     static List<Route> routes(EntityAppend append) {
         List<Route> routes = append.events().get(0).routes();
         for (NewEvent event : append.events()) {
@@ -172,7 +172,7 @@ public final class AppendCall {
         return routes;
     }
 
-    /** Reads the row at hand. */
+    /** Maps the current row to a result, or throws if it reports a conflict. */
     static Result answer(EntityAppend append, ResultSet row) throws SQLException {
         long first = row.getLong("first_version");
         return switch (row.getString("status")) {
@@ -187,7 +187,7 @@ public final class AppendCall {
                         append.sourceVersion().orElseThrow(),
                         row.getLong("stored_source_version"),
                         "source version");
-            default -> throw new IllegalStateException("append answered " + row.getString("status"));
+            default -> throw new IllegalStateException("unexpected append status: " + row.getString("status"));
         };
     }
 

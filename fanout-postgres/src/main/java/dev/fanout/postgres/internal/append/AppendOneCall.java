@@ -16,9 +16,9 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The usual append, one event on one route and no key, as one statement: a sixth less of the server's time than the
- * database's function. What it can't write it leaves unwritten, without a reason; {@link AppendCall} then asks the
- * function, which has one.
+ * The fast path for one event with one route and no idempotency key. Its single statement takes a sixth less server
+ * time than the append function. On a conflict it writes nothing and gives no reason; {@link AppendCall} then calls the
+ * function to get one.
  */
 final class AppendOneCall {
 
@@ -32,7 +32,7 @@ final class AppendOneCall {
         return append.events().size() == 1 && routes.size() == 1 && append.key().isEmpty();
     }
 
-    /** Returns the version written; empty if nothing was. */
+    /** Returns the version written, or empty if nothing was written. */
     OptionalLong run(Connection tx, EntityAppend append, Route route) throws SQLException {
         boolean mustBeThere =
                 append.expecting().isPresent() && append.expecting().getAsLong() > 0;
@@ -85,7 +85,7 @@ final class AppendOneCall {
         call.setInt(bound + 10, route.partition());
     }
 
-    /** Without a type, so that the server reads it as jsonb at once and not as text first. */
+    /** Binds JSON as an untyped parameter, so that the server parses it directly as jsonb. */
     private static void bindJson(PreparedStatement call, int at, @Nullable String json) throws SQLException {
         call.setObject(at, json, Types.OTHER);
     }

@@ -25,11 +25,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Appends through the application's connection, whoever wrapped it: everything goes by plain JDBC, so that a pool's or a
- * framework's proxy sees what it wants to see.
+ * Appends through the application's connection. Uses only plain JDBC calls, so that pool and framework proxies see
+ * every statement.
  *
- * <p>What can be refused is refused before anything is sent, since a statement that fails takes the application's
- * transaction with it. For the same reason conflicts and repeats are values of the statement and not errors of it.
+ * <p>A failed statement aborts the application's transaction. This class therefore validates what it can before sending
+ * anything, and the statements return conflicts and duplicates as values instead of errors.
  */
 public final class PostgresAppends implements Appends<Connection> {
 
@@ -38,11 +38,6 @@ public final class PostgresAppends implements Appends<Connection> {
     private final AppendCall single;
     private final AppendBatchCall several;
 
-    /**
-     * Makes the appends of a store.
-     *
-     * @param storeContext what the store's parts share
-     */
     public PostgresAppends(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.layoutRegistry = new LayoutRegistry(storeContext.statements());
@@ -67,8 +62,8 @@ public final class PostgresAppends implements Appends<Connection> {
 
     private static void refuseUnlessWritable(Connection tx) throws SQLException {
         if (tx.isClosed()) {
-            throw new AppendRefusedException("the connection is closed, and nothing can be appended through it:"
-                    + " append before it is given back");
+            throw new AppendRefusedException(
+                    "the connection is closed, and nothing can be appended through it:" + " append before closing it");
         }
         if (tx.getAutoCommit()) {
             throw new AppendRefusedException("the connection is in autocommit mode, so there is no transaction for an"
@@ -80,7 +75,7 @@ public final class PostgresAppends implements Appends<Connection> {
         }
     }
 
-    /** A round trip of its own: repeats are rare, and the append carries nothing for them. */
+    /** Looks up the streams of duplicate appends. Duplicates are rare, so this is a separate round trip. */
     private List<Result> withEarlierStreams(Connection tx, List<EntityAppend> batch, List<Result> results)
             throws SQLException {
         List<Result> complete = new ArrayList<>(results);
@@ -121,7 +116,7 @@ public final class PostgresAppends implements Appends<Connection> {
         if (SqlFailures.missing(e)) {
             return new AppendRefusedException(
                     what + ": schema " + storeContext.schema().value()
-                            + " is not there, or not of this release: open the store first",
+                            + " is missing or does not match this release: open the store first",
                     e);
         }
         return SqlFailures.of(what, e);

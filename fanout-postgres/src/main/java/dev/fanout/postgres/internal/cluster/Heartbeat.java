@@ -11,12 +11,12 @@ import java.sql.Types;
 import java.time.Duration;
 
 /**
- * Raises a node's counter, and tells when its relays looked last, on a connection of its own, so that a pool that handlers have emptied can't cost the leases. Where
- * there is no connection beside the pool, the pool's has to do.
+ * Increments a node's heartbeat counter and publishes its relays' last poll times. Uses a dedicated connection, so that
+ * the node keeps its leases when handlers exhaust the pool. Falls back to the pool if there are no direct connections.
  */
 final class Heartbeat implements AutoCloseable {
 
-    /** An answer takes at most so long; two lost ones still fit into the shortest useful lease. */
+    /** The network timeout. Two timeouts still fit into the shortest practical lease. */
     private static final Duration ANSWER = Duration.ofSeconds(3);
 
     private final StoreContext storeContext;
@@ -53,7 +53,7 @@ final class Heartbeat implements AutoCloseable {
         }
     }
 
-    /** Waits for no answer: a beat that is on its way fails. */
+    /** Closes the connection without waiting. A heartbeat in progress fails. */
     @Override
     public void close() {
         own.close();

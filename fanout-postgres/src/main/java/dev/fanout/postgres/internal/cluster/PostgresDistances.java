@@ -23,7 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads the views that everybody can read. */
+/** Reads lag and status from the public monitoring views, and stores the latest failures. */
 public final class PostgresDistances implements Distances {
 
     private final StoreContext storeContext;
@@ -31,11 +31,6 @@ public final class PostgresDistances implements Distances {
     private final Statements statements;
     private final PipelinedTransactions steps;
 
-    /**
-     * Makes the distances.
-     *
-     * @param storeContext the shared parts of the store
-     */
     public PostgresDistances(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
@@ -45,7 +40,7 @@ public final class PostgresDistances implements Distances {
 
     @Override
     public Reading read() {
-        return sessions.autocommit("reading the distances", this::read);
+        return sessions.autocommit("reading the lag", this::read);
     }
 
     private Reading read(Connection connection) throws SQLException {
@@ -139,7 +134,7 @@ public final class PostgresDistances implements Distances {
 
     @Override
     public void failed(List<Failed> failures) {
-        steps.run("storing what failed", (connection, opening, answers) -> {
+        steps.run("storing failures", (connection, opening, answers) -> {
             String sql = statements.chain(opening, "cluster/store-failures");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)

@@ -19,19 +19,21 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Nodes and leases: rows, and not locks of sessions, because a holder can't see that it lost one of those.
+ * Stores nodes and leases. Leases are rows and not session locks, because a holder cannot detect the loss of a session
+ * lock.
  *
- * <p>A lease is <i>free</i> (no node), or <i>owned</i>; its token grows by one each time that it is taken and never otherwise.
- * To take is a compare-and-set on the token that the taker saw when it judged the owner dead, so of two takers one wins.
- * Every commit of an owner holds the fence ({@code demand-lease.sql}, {@code advance-many.sql}): it locks the row FOR SHARE if it still carries the
- * owner's token, and is held to the end of the transaction. So the two orders are: fence first, then the taker waits until that
- * commit is done and sees its rows; or taker first, then the fence finds another token, and the stale owner commits nothing.
+ * <p>A lease is <i>free</i> or <i>owned</i>, and each takeover increments its token. A takeover is a compare-and-set on
+ * the token that the node saw when it declared the owner dead, so only one of two contenders succeeds. Every commit of
+ * an owner includes the fence ({@code demand-lease.sql}, {@code advance-many.sql}), which locks the row FOR SHARE until
+ * the transaction ends, provided that it still has the owner's token. If the fence comes first, the takeover waits for
+ * that commit and sees its rows. If the takeover comes first, the fence finds a different token and the stale owner
+ * commits nothing.
  *
- * <p>An owner that stalls between its fence and its COMMIT would make the taker wait for ever. The taker waits for
- * a quarter of a second, ends the sessions in its way, and tries again; where it has no right to, the owner's own
- * {@code idle_in_transaction_session_timeout} ends them, below the lease's length.
+ * <p>An owner that stalls between its fence and its COMMIT would block a takeover forever. The contender therefore
+ * waits 250 ms, terminates the blocking sessions and retries. If it lacks that privilege, the owner's {@code
+ * idle_in_transaction_session_timeout}, which is shorter than the lease, ends them.
  *
- * <p>No clock decides anything here: whether a node is dead is judged by observers, from counters.
+ * <p>No clocks are compared: nodes detect a dead peer by observing its heartbeat counter.
  */
 public final class PostgresLeases implements Leases, AutoCloseable {
 
@@ -40,11 +42,6 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     private final Statements statements;
     private final Heartbeat heartbeat;
 
-    /**
-     * Makes the leases.
-     *
-     * @param storeContext the shared parts of the store
-     */
     public PostgresLeases(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
@@ -73,7 +70,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     @Override
     public void knows(long node, Set<String> children) {
         String channel = storeContext.channelNames().released();
-        heartbeat.run("saying what a node can run", connection -> {
+        heartbeat.run("storing a node's children", connection -> {
             try (PreparedStatement statement =
                     connection.prepareStatement(statements.get("cluster/set-node-children"))) {
                 statement.setArray(1, connection.createArrayOf("text", children.toArray()));
@@ -155,7 +152,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     }
 
     private void endBlockers(String resource) {
-        sessions.autocommit("ending what blocks " + resource, connection -> {
+        sessions.autocommit("terminating sessions that block " + resource, connection -> {
             try (PreparedStatement statement =
                     connection.prepareStatement(statements.get("cluster/terminate-lease-blockers"))) {
                 statement.setString(1, resource);

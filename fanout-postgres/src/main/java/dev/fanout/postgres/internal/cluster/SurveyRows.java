@@ -24,7 +24,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Collects the rows of survey.sql, whatever each of them is. */
+/** Builds a {@link Survey} from the rows of {@code survey.sql}, which are of several kinds. */
 final class SurveyRows {
 
     private final List<Node> nodes = new ArrayList<>();

@@ -21,11 +21,12 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The statements of a step that does more than move a cursor and gates, sent in one round trip: only those that the step needs.
+ * Writes a checkpoint that changes more than the cursor and gates. Sends only the statements it needs, in one round
+ * trip.
  *
- * <p>{@code advance-many.sql} fences, compares and writes, as for any step. What is forwarded comes behind it, so that the
- * transaction has its id when outbox ids are drawn. A loss is marked before it: whoever ends an epoch locks the attachment first
- * and the leases second, too.
+ * <p>{@code advance-many.sql} fences, compares and writes, as for every checkpoint. Forwarding comes after it, so that
+ * the transaction has an id before it draws outbox ids. Lost events are recorded before it, to keep the lock order used
+ * when an epoch ends: attachment first, then leases.
  */
 final class AdvanceCall {
 
@@ -55,11 +56,11 @@ final class AdvanceCall {
     }
 
     /**
-     * Sends everything, and judges the answers, the fence's before all.
+     * Sends the statements and checks their results, starting with the fence.
      *
-     * @param opening a statement to send in front
+     * @param opening the name of the statement to send first
      * @param ofOpening its parameters
-     * @param answersOfOpening how many answers it gives
+     * @param answersOfOpening the number of results that it returns
      */
     void run(Connection connection, String opening, List<String> ofOpening, int answersOfOpening) throws SQLException {
         List<String> names = names(opening);
@@ -111,7 +112,7 @@ final class AdvanceCall {
         if (passedOn < forwarded.size()) {
             throw new ForgottenException("the cursor of child "
                     + step.attachment().child() + ", partition "
-                    + step.partition() + " was to pass on " + forwarded.size()
+                    + step.partition() + " was to forward " + forwarded.size()
                     + " records, of which the log holds only "
                     + passedOn + ": the others were removed, or their publication was lost; nothing was written");
         }

@@ -19,17 +19,19 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 
-/** The statement that writes steps of one child or several, each fenced and compared on its own ({@code advance-many.sql}). */
+/**
+ * Writes the checkpoints of one or more children with {@code advance-many.sql}. Each is fenced and compared separately.
+ */
 final class AdvanceManyCall {
 
-    /** What became of a step. */
+    /** The outcome of one checkpoint. */
     enum Verdict {
         WRITTEN,
         FENCED,
         FORGOTTEN
     }
 
-    /** Whether to wait for locks as long as it takes, or a moment. */
+    /** Whether to wait for locks indefinitely or only briefly. */
     enum Wait {
         UNBOUND,
         BOUND
@@ -45,7 +47,7 @@ final class AdvanceManyCall {
         this.wait = wait;
     }
 
-    /** Returns what became of each step, in their order. */
+    /** Returns the outcome of each checkpoint, in order. */
     List<Verdict> run(Connection connection, String opening, int answersOfOpening) throws SQLException {
         boolean bound = wait == Wait.BOUND;
         String sql = bound
@@ -59,7 +61,7 @@ final class AdvanceManyCall {
         }
     }
 
-    /** Reads what became of each step. */
+    /** Reads the outcome of each checkpoint. */
     static List<Verdict> verdicts(ResultSet rows) throws SQLException {
         List<Verdict> verdicts = new ArrayList<>();
         while (rows.next()) {

@@ -14,10 +14,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes steps that move nothing but a cursor and gates, in one round trip, those of several children in one commit
- * ({@link GroupCommit}). Each is fenced and compared on its own; what refuses or fails one takes no other with it. A step
- * with many gates goes alone, beside the others: it would make them wait for it. So does one whose lease is being changed by
- * somebody: those that share a commit wait a moment for a lock, and then each goes alone and waits as long as it takes.
+ * Writes checkpoints that change only a cursor and gates. Those of several children share one round trip and commit
+ * ({@link GroupCommit}). Each is fenced and compared separately, so one failure does not affect the others.
+ *
+ * <p>A checkpoint with more than 512 gates is written alone, so that it does not delay the group. A group waits only
+ * briefly for locks, for example during a lease change. After that, each caller writes alone and waits indefinitely.
  */
 final class CheckpointBatcher {
 
@@ -34,7 +35,7 @@ final class CheckpointBatcher {
                 piece -> piece.step.lease().resource(), piece -> 1 + gates(piece.step), this::writeTogether);
     }
 
-    /** Whether a step is a usual one. */
+    /** Returns whether a checkpoint changes only the cursor and gates. */
     static boolean isUsual(Advance step) {
         return step.parking().isEmpty()
                 && step.forwarded().isEmpty()
@@ -58,7 +59,7 @@ final class CheckpointBatcher {
         try {
             write(pieces, AdvanceManyCall.Wait.BOUND);
         } catch (SqlFailedException | UnreadableException failure) {
-            // nothing of it was written, and whose fault it was is not known
+            // Nothing was written, and it is unknown which checkpoint caused the failure.
             return false;
         } catch (RuntimeException | Error failure) {
             pieces.forEach(piece -> piece.failure = failure);
@@ -84,7 +85,7 @@ final class CheckpointBatcher {
         return pieces.size() == 1 ? first : first + " and " + (pieces.size() - 1) + " more";
     }
 
-    /** A step, and what became of it: set by one thread before it tells the one that reads. */
+    /** A checkpoint and its outcome. The writing thread sets the outcome before it wakes the waiting thread. */
     private static final class Written {
         private final Advance step;
         private @Nullable Verdict verdict;
@@ -105,7 +106,7 @@ final class CheckpointBatcher {
         }
     }
 
-    /** Throws unless the step was written. */
+    /** Throws unless the checkpoint was written. */
     static void check(@Nullable Verdict verdict, Advance step) {
         if (verdict == Verdict.FENCED) {
             throw new FencedException(step.lease());
@@ -117,7 +118,7 @@ final class CheckpointBatcher {
 
     private static ForgottenException forgotten(Advance step) {
         return new ForgottenException("the cursor of child " + step.attachment().child() + ", partition "
-                + step.partition() + " does not stand at step " + step.from().step() + ", position "
+                + step.partition() + " is not at checkpoint " + step.from().step() + ", position "
                 + step.from().position()
                 + ", or the log does not hold what was delivered: the database has lost commits, or another process advanced it;"
                 + " nothing was written");

@@ -7,9 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
 /**
- * Lets only so many at a time have a connection for as long as code of the application runs, so that the pool has some left for
- * relay, heartbeat and every other child. No child has all of them: one that hangs would keep the others waiting for ever. Who waits
- * for a turn has no connection; first come, first served. Safe for use by many threads.
+ * Limits how many deliveries hold a connection while application code runs, so that connections remain for the relay,
+ * the heartbeat and other children. Unless there is only one permit, no child can take them all, so a hanging child
+ * does not block the others. Callers wait in FIFO order, without a connection. Thread-safe.
  */
 final class DeliveryPermits {
 
@@ -22,7 +22,7 @@ final class DeliveryPermits {
         this.ofOne = Math.max(1, atOnce - 1);
     }
 
-    /** Waits for a turn, which {@link #end} ends. */
+    /** Waits for a permit. Release it with {@link #end}. */
     void take(String child) {
         Semaphore own = of(child);
         try {

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 
-/** The statements of a step that concern the instances of a queue. They follow the one that fences it. */
+/** Collects the statements of a checkpoint that update queue instances. They are sent after the fence. */
 public final class EnqueueCall {
 
     private final Advance step;
@@ -61,7 +61,7 @@ public final class EnqueueCall {
         }
     }
 
-    /** Only those that the step needs. */
+    /** Returns the names of the statements that this checkpoint needs. */
     List<String> names() {
         return List.copyOf(statements.keySet());
     }

@@ -13,28 +13,28 @@ import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 
 /**
- * Lets callers share a commit: those that come while another's is under way wait, and the first of them writes what all of them
- * brought. Nobody waits for company: who finds nobody at work writes at once. Where they could not be written together, it is
- * not known who was at fault, and each is to write for itself, beside those that come next: one that is stuck holds up nobody.
+ * Lets concurrent callers share a commit. The first caller writes immediately. Callers that arrive meanwhile wait, and
+ * the first of them writes the next group. If a group fails, the cause is unknown, so each caller writes alone,
+ * concurrently with later groups. A blocked write therefore delays no other.
  *
- * <p>Two pieces of the same kind never share one, and what shares one is bounded by weight. Safe for use by many threads.
+ * <p>A group never has two items of the same kind, and its total weight is limited. Thread-safe.
  *
- * @param <P> a piece of work
+ * @param <P> the type of the items to write
  */
 final class GroupCommit<P> {
 
     private static final int MOST_WEIGHT = 4096;
 
-    /** What becomes of a piece. */
+    /** The outcome for a waiting caller. */
     private enum Turn {
-        /** Its thread is to write next, for all that wait. */
+        /** The caller writes the next group. */
         LEADS,
         WRITTEN,
-        /** Nothing of it was written, and its thread is to write it by itself. */
+        /** Nothing was written, and the caller must write its item alone. */
         ALONE
     }
 
-    /** A piece that waits. */
+    /** A queued item. */
     private final class Waiting {
         private final P piece;
         private final CompletableFuture<Turn> turn = new CompletableFuture<>();
@@ -51,12 +51,12 @@ final class GroupCommit<P> {
     private boolean atWork;
 
     /**
-     * Makes them.
+     * Creates a group commit.
      *
-     * @param kind what two pieces that share a commit must not have in common
-     * @param weight what a piece weighs
-     * @param writing writes pieces in one commit, leaves with each what became of it, and waits long for nothing; false if
-     *     nothing of them was written
+     * @param kind returns a key that must be unique within a group
+     * @param weight returns an item's weight
+     * @param writing writes items in one commit without blocking for long, and records each item's outcome; returns
+     *     false if nothing was written
      */
     GroupCommit(Function<P, String> kind, ToIntFunction<P> weight, Predicate<List<P>> writing) {
         this.kind = kind;
@@ -65,9 +65,9 @@ final class GroupCommit<P> {
     }
 
     /**
-     * Returns once it is decided what becomes of the piece.
+     * Submits an item and waits for the outcome.
      *
-     * @return false if the caller is to write it alone; otherwise it has been written, by this thread or another
+     * @return true if this or another thread has written it, false if the caller must write it alone
      */
     boolean write(P piece) {
         Waiting mine = new Waiting(piece);
@@ -82,7 +82,7 @@ final class GroupCommit<P> {
         return first;
     }
 
-    /** The leader's own piece is the first of those that wait. */
+    /** Writes the next group. The leader's own item is first in the queue. */
     private Turn lead() {
         List<Waiting> group = take();
         Turn turn = Turn.ALONE;

@@ -22,9 +22,9 @@ import java.util.Properties;
 import java.util.concurrent.Executor;
 
 /**
- * The connection that a transactional projection gets: the delivery's own, except that it does not end the transaction. A
- * projection that did would lose its effects while the cursor moved on, or write them without it, and nobody would notice.
- * Savepoints are the projection's to use.
+ * Wraps the delivery's connection so that a transactional projection cannot end the transaction. A rollback would
+ * silently lose its writes while the cursor advances, and a commit would store them without the cursor. Savepoints are
+ * allowed.
  */
 class GuardedConnection implements Connection {
 
@@ -32,27 +32,20 @@ class GuardedConnection implements Connection {
     private final IdleTimer idleTimer;
     private final GuardedStatements statements;
 
-    /**
-     * Lends a connection.
-     *
-     * @param connection the delivery's
-     * @param idleTimer notes when it is made use of
-     */
     GuardedConnection(Connection connection, IdleTimer idleTimer) {
         this.connection = connection;
         this.idleTimer = idleTimer;
         this.statements = new GuardedStatements(this, idleTimer);
     }
 
-    /** For how long nothing has been done with it. */
     IdleTimer idleTimer() {
         return idleTimer;
     }
 
     static SQLException refusal(String call) {
         return new SQLFeatureNotSupportedException(
-                call + " within a transactional projection: the transaction is the"
-                        + " delivery's, and ends with it; return Outcome.failed(..) or throw to roll it back, or use a savepoint");
+                call + " within a transactional projection: the transaction belongs to the"
+                        + " delivery and ends with it; return Outcome.failed(..) or throw to roll it back, or use a savepoint");
     }
 
     @Override

@@ -8,8 +8,8 @@ import java.sql.Connection;
 import java.sql.Statement;
 
 /**
- * Statements of a lent connection: they tell when they are at work, and name the lent connection as theirs. Proxies, since the three
- * interfaces have some 250 methods between them, of which this is about nine.
+ * Wraps statements so that they report their execution to the {@link IdleTimer} and return the guarded connection from
+ * {@code getConnection}. Uses proxies, because only about nine of some 250 methods need interception.
  */
 final class GuardedStatements {
 

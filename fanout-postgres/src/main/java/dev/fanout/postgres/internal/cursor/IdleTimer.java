@@ -4,8 +4,8 @@ package dev.fanout.postgres.internal.cursor;
 import java.time.Duration;
 
 /**
- * For how long nothing has been done in a transaction that is lent: the server ends one that is idle for too long, and with it the
- * connection. A statement that runs is not idleness. Safe for use by many threads.
+ * Measures how long a projection's transaction has been idle, because the server closes the connection after the idle
+ * timeout. Time spent in a statement does not count. Thread-safe.
  */
 final class IdleTimer {
 
@@ -14,33 +14,32 @@ final class IdleTimer {
     private long since = System.nanoTime();
     private boolean over;
 
-    /**
-     * Begins now.
-     *
-     * @param limit how long the server lets it be
-     */
+    /** Starts the timer. {@code limit} is the server's idle-in-transaction timeout. */
     IdleTimer(Duration limit) {
         this.limit = limit.toNanos();
     }
 
-    /** A statement is sent. */
+    /** Records that a statement has started. */
     synchronized void begins() {
         over |= left() <= 0;
         running++;
     }
 
-    /** It is answered. */
+    /** Records that a statement has finished. */
     synchronized void ends() {
         running--;
         since = System.nanoTime();
     }
 
-    /** How much longer nothing may be done: a quarter less than the server lets it be, for the way there and for whoever gives up. */
+    /**
+     * Returns the remaining idle time, minus a quarter of the limit as a margin for latency and for the caller to
+     * abort.
+     */
     synchronized Duration patience() {
         return Duration.ofNanos(left() - limit / 4);
     }
 
-    /** Whether it went on for longer than the server lets it, at any time: then the transaction is gone, and by whose doing. */
+    /** Returns whether the limit was ever exceeded. If so, the projection's idleness has ended the transaction. */
     synchronized boolean isOver() {
         return over || left() <= 0;
     }

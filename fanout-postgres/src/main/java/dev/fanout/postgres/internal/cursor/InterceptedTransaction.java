@@ -191,7 +191,7 @@ final class InterceptedTransaction {
                 if (state == State.COMMIT_SENT) {
                     throw e;
                 }
-                // Tells the framework that the outcome is a rollback and not unknown, so it runs its rollback
+                // Signals a definite rollback, not an unknown outcome, so that the framework runs its rollback
                 // callbacks.
                 throw new SQLTransactionRollbackException("the transaction cannot commit: " + e, "40000", e);
             }
@@ -207,8 +207,7 @@ final class InterceptedTransaction {
             if (!mayHaveCommitted) {
                 state = State.FAILED;
             }
-            // The server rolls back the transaction of a lost connection. An exception here would hide the original
-            // one.
+            // The server rolls back if the connection is lost. An exception here would hide the original one.
             if (mayHaveCommitted || !connection.isClosed()) {
                 connection.rollback();
             }

@@ -32,26 +32,28 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cursors and gates, as ledgers: a step inserts the new row and removes the one that it replaces, and the highest counts. A row
- * updated in place would grow a chain of dead versions under its key for as long as any old snapshot is held; a reader of a
- * ledger's head comes upon the newest row first.
+ * Stores cursors and gates. A checkpoint inserts a new row and deletes the previous one, and the highest row is
+ * current. Updating in place would build a chain of dead row versions under one key while any old snapshot is open.
+ * With inserts, a reader finds the newest row first.
  *
- * <p>The usual step, which moves the cursor and gates, is one round trip, and shares its commit with those of other children that
- * come at the same time ({@link CheckpointBatcher}). Any other is a transaction of two round trips ({@link AdvanceCall}): the first
- * carries BEGIN and all statements, whose answers are judged; the second is COMMIT, or ROLLBACK. Both go by the same statement,
- * which refuses:
+ * <p>A checkpoint that changes only the cursor and gates takes one round trip, and shares its commit with concurrent
+ * ones ({@link CheckpointBatcher}). Any other takes two ({@link AdvanceCall}): BEGIN with all statements, and then,
+ * depending on their results, COMMIT or ROLLBACK. Both use the same statement, which rejects the checkpoint in two
+ * cases:
+ *
  * <ul>
- *   <li><i>stale</i>: another owns the child's partition, or the epoch is over ({@link FencedException});
- *   <li><i>forgotten</i>: the ledger's head is not where the step begins, or the log does not hold the step's last record as it
- *       was delivered ({@link ForgottenException}): an asynchronous commit was lost, or another process wrote meanwhile.
+ * <li>Another node owns the child's partition, or the epoch has ended ({@link FencedException}).
+ * <li>The stored cursor is not where the checkpoint starts, or the log no longer holds its last record as delivered
+ * ({@link ForgottenException}). An asynchronous commit was lost, or another process wrote meanwhile.
  * </ul>
  *
- * <p>Invariants: within an attachment the head only grows, since a step compares the head with where it begins. Gates and cursor
- * are never there without each other. Each attachment has numbers of its own, so that nothing of one epoch is read in another.
+ * <p>Invariants: within an attachment the cursor only advances, because each checkpoint compares it with its starting
+ * point. Gates and cursor are written atomically. Each attachment has its own number, so no epoch reads the rows of
+ * another.
  *
- * <p>Steps do not wait for the disk. What is lost then is a suffix of them, the events are delivered again, and the gates
- * that were lost with the cursor let them through; a transactional child's own rows were written by the same transactions, and
- * are lost with them. The exception is a delivery that appended events: it commits synchronously ({@code end-delivery.sql}).
+ * <p>Checkpoints commit asynchronously. A crash loses the most recent ones together with their gates, so those events
+ * are delivered again. A transactional child's own rows are in the same transactions and are lost with them. The
+ * exception is a delivery that appended events: it commits synchronously ({@code end-delivery.sql}).
  */
 public final class PostgresCursors implements Cursors<Connection> {
 
@@ -63,22 +65,13 @@ public final class PostgresCursors implements Cursors<Connection> {
     private final @Nullable DeliveryInterceptor interceptor;
 
     /**
-     * Makes the cursors.
-     *
-     * @param storeContext the shared parts of the store
-     * @param deliveries how many transactional deliveries may hold a connection at a time
+     * Creates the cursors. {@code deliveries} limits how many transactional deliveries hold a connection at a time.
      */
     public PostgresCursors(StoreContext storeContext, int deliveries) {
         this(storeContext, deliveries, null);
     }
 
-    /**
-     * Makes the cursors with an interceptor.
-     *
-     * @param storeContext the shared parts of the store
-     * @param deliveries how many transactional deliveries may hold a connection at a time
-     * @param interceptor wraps the transactions of transactional projections, or null
-     */
+    /** Creates the cursors with an optional interceptor for the transactions of transactional projections. */
     public PostgresCursors(StoreContext storeContext, int deliveries, @Nullable DeliveryInterceptor interceptor) {
         this.interceptor = interceptor;
         this.storeContext = storeContext;
@@ -140,7 +133,7 @@ public final class PostgresCursors implements Cursors<Connection> {
     @Override
     public Earlier earlier(Attachment attachment, int partition, Collection<Long> entities) {
         long[] numbers = entities.stream().mapToLong(Long::longValue).toArray();
-        return sessions.autocommit("reading gates of before", connection -> {
+        return sessions.autocommit("reading gates of earlier attachments", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "cursor/read-earlier");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(numbers).add(attachment.no()).add(partition);
@@ -167,7 +160,7 @@ public final class PostgresCursors implements Cursors<Connection> {
     @Override
     public void delivered(Attachment attachment, Map<Long, Long> versions) {
         List<Long> entities = List.copyOf(versions.keySet());
-        sessions.autocommit("noting what was delivered", connection -> {
+        sessions.autocommit("recording delivered versions", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/note-delivered"))) {
                 Parameters.of(statement)
                         .add(attachment.no())
@@ -186,7 +179,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             return;
         }
         if (!advance.forwarded().isEmpty()) {
-            // asked for now, if ever: within the transaction it would come before the isolation is set
+            // Load the names now. Inside the transaction, the query would run before the isolation level is set.
             storeContext.channelNames();
         }
         sessions.transaction("advancing " + advance.attachment().child(), connection -> {
@@ -304,7 +297,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         });
     }
 
-    /** A connection that the delivery itself has lost says nothing of the database. */
+    /** Translates a checkpoint failure. A connection lost through the projection's own behaviour is not an outage. */
     private RuntimeException judged(SQLException failure, boolean isGone, boolean isOver) {
         if (SqlFailures.otherTransaction(failure)) {
             return new FanoutException(
@@ -351,7 +344,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         });
     }
 
-    /** Carries what a delivery threw past the mapping of the driver's exceptions, which is not for the application's. */
+    /** Wraps a delivery's exception, so that it bypasses the translation of driver exceptions. */
     private static final class Failed extends Exception {
         private static final long serialVersionUID = 1L;
         private final Exception thrown;
@@ -368,7 +361,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         }
     }
 
-    /** A delivery that wrote nothing that should stay. */
+    /** Thrown to roll back a delivery that has nothing to commit. */
     private static final class Nothing extends Exception {
         private static final long serialVersionUID = 1L;
     }

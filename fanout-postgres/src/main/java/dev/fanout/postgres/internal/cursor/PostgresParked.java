@@ -22,18 +22,16 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what is set aside, and writes down what is asked for it; the owner's steps do the rest ({@link AdvanceCall}). */
+/**
+ * Reads parked events, and records requeue and discard requests. The partition's owner executes them ({@link
+ * AdvanceCall}).
+ */
 public final class PostgresParked implements Parked {
 
     private final StoreContext storeContext;
     private final Sessions sessions;
     private final Statements statements;
 
-    /**
-     * Makes the access to parked events.
-     *
-     * @param storeContext the shared parts of the store
-     */
     public PostgresParked(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
@@ -101,7 +99,7 @@ public final class PostgresParked implements Parked {
 
     @Override
     public long request(Attachment attachment, Optional<EntityRef> entity, Wish wish) {
-        return sessions.<Long, RuntimeException>transaction("asking for parked events", connection -> {
+        return sessions.<Long, RuntimeException>transaction("requesting a requeue or discard", connection -> {
             try (PreparedStatement begin = connection.prepareStatement(statements.get("jdbc/begin-open"))) {
                 begin.execute();
             }

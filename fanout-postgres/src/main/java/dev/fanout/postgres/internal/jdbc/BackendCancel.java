@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * {@code statement_timeout} nor {@code client_connection_check_interval} ends the wait for a standby, but a cancel request does.
  *
  * <p>The request is sent only after the timeout. A cancelled wait for a standby reports success, and the caller must not
- * mistake that for a replicated commit: it has already been told that the outcome is unknown.
+ * mistake that for a replicated commit: it has already received an exception saying that the outcome is unknown.
  */
 public final class BackendCancel {
 

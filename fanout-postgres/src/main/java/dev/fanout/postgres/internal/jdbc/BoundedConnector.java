@@ -12,12 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects on a thread of its own and gives up waiting, since nothing else bounds a login: the driver waits for the server's
- * answer as long as the data source lets it, by default for ever. Safe for use by many threads.
+ * Opens a connection on a separate thread, with a timeout. The driver waits for a login as long as the data source
+ * allows, which by default is forever. Thread-safe.
  *
- * <p>An attempt that was given up still hangs in the driver, and nothing can end it but its socket. So while one hangs, no other
- * is begun; but after {@link #WRITTEN_OFF}, which doubles each time, it is written off, so that a socket that never ends does not
- * cost the connection for good. A data source with timeouts of its own never comes to that.
+ * <p>A timed-out attempt stays blocked in the driver until its socket closes. To limit leaked threads, no new attempt
+ * starts while one is blocked. After {@link #WRITTEN_OFF}, which doubles each time up to 8 minutes, the blocked attempt
+ * is abandoned, so that a dead socket cannot prevent reconnection permanently. This never happens if the data source
+ * has its own timeouts.
  */
 public final class BoundedConnector {
 
@@ -27,7 +28,7 @@ public final class BoundedConnector {
 
     private static final Logger LOG = LoggerFactory.getLogger(BoundedConnector.class);
 
-    /** What opens a connection, and may take for ever. */
+    /** Opens a connection, and may block indefinitely. */
     @FunctionalInterface
     public interface Source {
 
@@ -42,7 +43,7 @@ public final class BoundedConnector {
         this.purpose = purpose;
     }
 
-    /** One attempt: whoever waited may leave, and then the connection, if it comes, is closed. */
+    /** One connection attempt. Closes the connection if it arrives after the caller has timed out. */
     private static final class Attempt implements Runnable {
         private final Source source;
         private final CompletableFuture<Connection> answer = new CompletableFuture<>();
@@ -76,7 +77,7 @@ public final class BoundedConnector {
             Thread.currentThread().interrupt();
         }
         attempt.answer.completeExceptionally(new SQLTransientConnectionException(
-                "no connection for " + purpose + " within " + atMost + ": the network or the server is silent",
+                "no connection for " + purpose + " within " + atMost + ": the network or the server does not respond",
                 "08001"));
         return answer(attempt);
     }
@@ -89,7 +90,7 @@ public final class BoundedConnector {
             throw new SQLTransientConnectionException(
                     "the last attempt to connect for " + purpose + " still hangs in the driver", "08001");
         } else {
-            LOG.debug("an attempt to connect hangs for {} and is written off. purpose={}", patience, purpose);
+            LOG.debug("an attempt to connect hangs for {} and is abandoned. purpose={}", patience, purpose);
             Duration doubled = patience.multipliedBy(2);
             patience = doubled.compareTo(LONGEST) < 0 ? doubled : LONGEST;
         }

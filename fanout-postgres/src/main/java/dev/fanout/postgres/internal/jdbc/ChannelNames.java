@@ -8,79 +8,49 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * The names under which processes meet to wake one another: derived, so that all who use one schema of one database
- * agree and no others do.
+ * Derives notification channel names and wake lock keys. All processes that use the same database and schema get the
+ * same values, and other processes get different ones.
  *
- * <p>The hash is the first eight bytes, big-endian, of the SHA-256 of the UTF-8 of database, schema and subject, with a
- * NUL byte between two (no name contains one). Changing it is a change of protocol: a relay of the old release would not
- * hear appends of the new one.
+ * <p>The hash is the first eight bytes, big-endian, of the SHA-256 of database, schema and subject in UTF-8, separated
+ * by NUL bytes (no name contains one). Changing it breaks the protocol: a relay of the old release would miss
+ * notifications from the new one.
  *
- * @param database the database, as {@code current_database()} tells it: not as a URL does, which may name a pooler's alias
- * @param schema the schema
+ * @param database the result of {@code current_database()}; the name in a URL may be a pooler's alias
+ * @param schema the store's schema
  */
 public record ChannelNames(String database, SchemaName schema) {
 
-    /**
-     * Returns the advisory lock that a relay holds while it is awake.
-     *
-     * @param lane the lane
-     * @return the lock's key
-     */
+    /** Returns the key of the advisory lock that a lane's relay holds while it is awake. */
     public long key(int lane) {
         return hash("lane/" + lane);
     }
 
-    /**
-     * Returns where appends notify a relay that sleeps.
-     *
-     * @param lane the lane
-     * @return the channel
-     */
+    /** Returns the channel on which appends wake a lane's sleeping relay. */
     public String appended(int lane) {
         return channel("appended", key(lane));
     }
 
-    /**
-     * Returns where relays tell other nodes that there is something to read.
-     *
-     * @return the channel
-     */
+    /** Returns the channel on which relays announce new log records to other nodes. */
     public String published() {
         return channel("published", hash("published"));
     }
 
-    /**
-     * Returns where nodes tell that they gave leases back.
-     *
-     * @return the channel
-     */
+    /** Returns the channel on which nodes announce released leases and topology changes. */
     public String released() {
         return channel("released", hash("released"));
     }
 
-    /**
-     * Returns where somebody who asks for parked events tells their owners.
-     *
-     * @return the channel
-     */
+    /** Returns the channel that notifies partition owners of requests, such as requeueing parked events. */
     public String asked() {
         return channel("asked", hash("asked"));
     }
 
-    /**
-     * Returns where those who wait for a child call its owners.
-     *
-     * @return the channel
-     */
+    /** Returns the channel on which {@code awaitApplied} callers notify a child's owners. */
     public String called() {
         return channel("called", hash("called"));
     }
 
-    /**
-     * Returns where owners answer those who wait.
-     *
-     * @return the channel
-     */
+    /** Returns the channel on which owners reply to {@code awaitApplied} callers. */
     public String answered() {
         return channel("answered", hash("answered"));
     }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Borrows connections that are not part of a transaction of the application. Thread-safe.
  *
  * <p>Some data sources, such as Spring's {@code TransactionAwareDataSourceProxy}, return the connection of the calling
- * thread's transaction. JDBC cannot tell that connection from one of a pool with {@code autoCommit=false}. So this class
+ * thread's transaction. JDBC cannot distinguish that connection from one of a pool with {@code autoCommit=false}. So this class
  * returns any suspect connection unused and borrows again on a new thread, which has no transaction. The caller then uses that
  * second connection on its own thread. If the second connection is also in a transaction, the call is refused.
  */

@@ -19,20 +19,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens connections that belong to no pool: what listens must not be recycled, counted as a leak, or stand in the way
- * of a pool of one. Safe for use by many threads.
+ * Opens connections outside the pool. A long-lived connection such as the listener's must not be recycled, reported as
+ * a leak, or exhaust a pool of one. Thread-safe.
  *
- * <p>They come from the data source given for that purpose; else, where the pool is HikariCP's, from what that pool opens
- * its own with (URL, driver or data source, user, properties), and where it is the driver's plain data source, which is no
- * pool, from itself. Any other pool can't be asked, and there are none.
+ * <p>Uses the first available source: the configured direct data source, the application's data source if it is a
+ * {@code PGSimpleDataSource}, or the settings of a HikariCP pool (URL, driver or data source, user and properties).
+ * Other pools do not expose their settings, so no direct connections are available with them.
  *
- * <p>Each is bounded from its first packet on, whatever its source says: see {@link BoundedConnector} and {@link LoginTimeouts}.
+ * <p>Timeouts apply from the first packet, whatever the source's settings: see {@link BoundedConnector} and {@link
+ * LoginTimeouts}.
  */
 public final class DirectConnections {
 
     private static final Logger LOG = LoggerFactory.getLogger(DirectConnections.class);
 
-    /** A login takes at most so long, or as long as an answer where that is less. */
+    /** The login timeout, unless the connection's network timeout is shorter. */
     private static final Duration LOGIN = Duration.ofSeconds(5);
 
     private final Map<String, BoundedConnector> attempts = new ConcurrentHashMap<>();
@@ -45,11 +46,10 @@ public final class DirectConnections {
     }
 
     /**
-     * Finds out where direct connections come from, and warns where they can't.
+     * Chooses the source of direct connections, and logs a warning if there is none.
      *
      * @param pool the application's data source, possibly wrapped
-     * @param direct a data source that is no pool, or null
-     * @return what opens them
+     * @param direct an unpooled data source, or null
      */
     public static DirectConnections of(DataSource pool, @Nullable DataSource direct) {
         if (direct != null) {
@@ -61,30 +61,25 @@ public final class DirectConnections {
         HikariDataSource hikari = unwrap(pool);
         if (hikari == null) {
             LOG.warn(
-                    "no connection can be opened beside the pool, so nothing is heard and the relay only polls;"
-                            + " give PostgresStore.direct(..) a DataSource that is no pool. pool={}",
+                    "no connection can be opened outside the pool, so LISTEN is not used and the relay only polls;"
+                            + " give PostgresStore.direct(..) an unpooled DataSource. pool={}",
                     pool.getClass().getName());
         }
         return new DirectConnections(null, hikari);
     }
 
-    /**
-     * Says whether {@link #open} can work at all.
-     *
-     * @return false if there is no source of connections beside the pool
-     */
+    /** Returns whether there is a source of direct connections. */
     public boolean available() {
         return direct != null || pool != null;
     }
 
     /**
-     * Opens a connection, in autocommit mode. The caller closes it.
+     * Opens a connection in autocommit mode. The caller closes it.
      *
-     * @param purpose what it is for, as {@code application_name} shows it
-     * @param silence how long an answer may take before the connection counts as lost; connecting takes no longer either, and
-     *     five seconds at the most
-     * @return the connection; empty if there is no source of any
-     * @throws dev.fanout.StoreUnavailableException if the database can't be reached
+     * @param purpose the label for {@code application_name}
+     * @param silence the network timeout; also limits the login, which takes at most five seconds
+     * @return the connection, or empty if there is no source of direct connections
+     * @throws dev.fanout.StoreUnavailableException if the database is unreachable
      */
     public Optional<Connection> open(String purpose, Duration silence) {
         if (!available()) {
@@ -123,7 +118,7 @@ public final class DirectConnections {
         return connection;
     }
 
-    /** The pool itself is made at its first connection. */
+    /** Returns the pool's underlying data source. HikariCP creates it lazily, with the first connection. */
     private static DataSource source(HikariDataSource pool) throws SQLException {
         if (pool.getHikariPoolMXBean() == null) {
             pool.getConnection().close();
@@ -154,12 +149,7 @@ public final class DirectConnections {
         }
     }
 
-    /**
-     * Returns how many connections a pool has at the most.
-     *
-     * @param pool the application's data source, possibly wrapped
-     * @return how many; empty if it can't be asked
-     */
+    /** Returns the maximum size of a possibly wrapped pool, or empty if it is unknown. */
     public static OptionalInt sizeOf(DataSource pool) {
         HikariDataSource hikari = unwrap(pool);
         return hikari == null ? OptionalInt.empty() : OptionalInt.of(hikari.getMaximumPoolSize());
@@ -176,7 +166,7 @@ public final class DirectConnections {
             return null;
         } catch (SQLException | RuntimeException e) {
             // A routing data source throws if it has no target for the current thread.
-            LOG.debug("{} does not tell what it wraps", pool.getClass().getName(), e);
+            LOG.debug("{} cannot be unwrapped", pool.getClass().getName(), e);
             return null;
         }
     }

@@ -15,10 +15,10 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Makes records of the rows that {@code publish.sql}, {@code read-log.sql} and its kin return. One for each slab: what repeats within it
- * (entities, types) is decoded once and shared.
+ * Maps the rows of {@code publish.sql}, {@code read-log.sql} and similar statements to log records. Use one instance
+ * per batch: it decodes repeated entities and type names once and shares them.
  *
- * <p>Times come as microseconds, which cost a tenth of a timestamp object.
+ * <p>Times are read as microseconds, at a tenth of the cost of timestamp objects.
  */
 public final class EventRowMapper {
 
@@ -33,12 +33,11 @@ public final class EventRowMapper {
     }
 
     /**
-     * Reads one record.
+     * Reads one record from the current row.
      *
-     * @param row the row
-     * @param at the column of the position; committed_at and the event follow in the order of the statements
-     * @param payload the payload, in the column behind those
-     * @param tenantSequence the number among the tenant's events, which comes last; 0 for none
+     * @param at the index of the position column; committed_at and the event's columns follow it
+     * @param payload the payload, from the column after those
+     * @param tenantSequence the event's sequence number within its tenant, or 0 if it has none
      */
     public LogRecord record(ResultSet row, int at, String payload, long tenantSequence) throws SQLException {
         return record(row, at, payload, tenantSequence, 0);
@@ -77,12 +76,12 @@ public final class EventRowMapper {
         return known == null ? text : known;
     }
 
-    /** Microseconds, as the statements compare and return times. */
+    /** Converts to microseconds since the epoch, the unit that the statements use. */
     public static long micros(Instant time) {
         return time.getEpochSecond() * MICROS + time.getNano() / 1_000;
     }
 
-    /** Rounded up: what is due a little later is not early. */
+    /** Converts to microseconds, rounding up so that a delay never ends early. */
     public static long micros(Duration duration) {
         return duration.plusNanos(999).toNanos() / 1_000;
     }

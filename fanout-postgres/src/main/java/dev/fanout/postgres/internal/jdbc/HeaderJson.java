@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Headers as they are stored: a JSON object of strings. Written and read here and not by the application's codec, whose
- * settings are made for payloads and may change.
+ * Encodes and decodes headers as a JSON object of strings. Does not use the application's codec, whose settings are
+ * meant for payloads and may change.
  */
 public final class HeaderJson {
 
@@ -19,7 +19,7 @@ public final class HeaderJson {
         this.json = json;
     }
 
-    /** Returns the JSON of headers, or null of none. */
+    /** Returns the headers as JSON, or null if there are none. */
     public static @Nullable String encode(Map<String, String> headers) {
         if (headers.isEmpty()) {
             return null;
@@ -49,7 +49,7 @@ public final class HeaderJson {
         json.append('"');
     }
 
-    /** Returns the headers in JSON that {@link #encode} wrote and PostgreSQL printed, none of null. */
+    /** Parses PostgreSQL's output for JSON that {@link #encode} wrote. Returns an empty map for null. */
     static Map<String, String> decode(@Nullable String json) {
         return json == null ? Map.of() : new HeaderJson(json).object();
     }
@@ -66,7 +66,7 @@ public final class HeaderJson {
         return headers;
     }
 
-    /** Reads the string whose opening quote is at hand, and stops behind its closing one. */
+    /** Reads the string that starts at the current quote, and stops after its closing quote. */
     private String string() {
         StringBuilder text = new StringBuilder();
         for (at++; json.charAt(at) != '"'; at++) {

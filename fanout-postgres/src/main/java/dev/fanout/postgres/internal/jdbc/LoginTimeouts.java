@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Copies of the application's data sources, with timeouts of our own: a login that is not answered then ends by itself, with
- * its thread and its socket. What a URL says stays. Sources of other kinds are used as they are.
+ * Copies the application's data sources and adds timeouts, so that an unanswered login releases its thread and socket.
+ * Timeouts in the URL take precedence. Data sources of unknown types are used unchanged.
  */
 final class LoginTimeouts {
 
-    /** Only until the login is over: then each connection gets the limit of its purpose. */
+    /** Applies only during login. Afterwards each connection gets the network timeout for its purpose. */
     private static final int SECONDS = 5;
 
     private static final String CONNECT = "connectTimeout";
@@ -25,7 +25,8 @@ final class LoginTimeouts {
     private LoginTimeouts() {}
 
     static DataSource likeDirect(DataSource source) throws SQLException {
-        // MUST be this very class: a subclass may fetch its password, or do anything else
+        // MUST match the exact class: a subclass may have behaviour that a copy would lose, such as fetching a
+        // password.
         return source.getClass() == PGSimpleDataSource.class ? copy((PGSimpleDataSource) source) : source;
     }
 
@@ -41,7 +42,7 @@ final class LoginTimeouts {
         return copy;
     }
 
-    /** What the pool opens its connections with, or its like. */
+    /** Returns the pool's underlying data source, or a copy of it with timeouts. */
     static DataSource likePooled(HikariDataSource pool, DataSource source, PoolCredentials login) throws SQLException {
         @Nullable String url = pool.getJdbcUrl();
         if (!(source instanceof DriverDataSource) || url == null || !url.startsWith("jdbc:postgresql:")) {
@@ -50,7 +51,7 @@ final class LoginTimeouts {
         Properties properties = new Properties();
         // The driver silently ignores a property whose value is not a String.
         pool.getDataSourceProperties().forEach((name, value) -> properties.put(name.toString(), value.toString()));
-        // what the URL says comes before these
+        // Values in the URL take precedence over these.
         properties.put(CONNECT, String.valueOf(SECONDS));
         properties.put(SOCKET, String.valueOf(SECONDS));
         return new DriverDataSource(url, pool.getDriverClassName(), properties, login.user(), login.password());

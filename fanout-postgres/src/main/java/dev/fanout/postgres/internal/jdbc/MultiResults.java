@@ -7,7 +7,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Walks through the answers of statements that were sent in one round trip, in their order. */
+/** Iterates over the results of statements that were sent in one round trip. */
 public final class MultiResults {
 
     private final PreparedStatement statement;
@@ -18,12 +18,12 @@ public final class MultiResults {
         this.rows = rows;
     }
 
-    /** Sends the statements; the first answer is the current one. */
+    /** Executes the statements, and makes the first result current. */
     public static MultiResults of(PreparedStatement statement) throws SQLException {
         return new MultiResults(statement, statement.execute());
     }
 
-    /** Passes answers by that nobody reads. */
+    /** Advances by the given number of results. */
     public MultiResults skip(int answers) throws SQLException {
         for (int i = 0; i < answers; i++) {
             rows = statement.getMoreResults();
@@ -31,7 +31,7 @@ public final class MultiResults {
         return this;
     }
 
-    /** Returns the current answer's rows; closed by {@link #skip} or with the statement. */
+    /** Returns the rows of the current result. {@link #skip} or closing the statement closes them. */
     public ResultSet rows() throws SQLException {
         if (!rows) {
             throw new SQLException("a statement that should return rows returned none: its file was changed", "02000");
@@ -39,7 +39,7 @@ public final class MultiResults {
         return statement.getResultSet();
     }
 
-    /** Returns the one number that the current answer is. */
+    /** Returns the current result, which must be a single number. */
     public long number() throws SQLException {
         try (ResultSet answer = rows()) {
             answer.next();
@@ -52,7 +52,7 @@ public final class MultiResults {
         return statement.getUpdateCount();
     }
 
-    /** Says whether the current answer has a row. */
+    /** Returns whether the current result has a row. */
     public boolean any() throws SQLException {
         try (ResultSet answer = rows()) {
             return answer.next();
@@ -65,7 +65,7 @@ public final class MultiResults {
         R of(ResultSet row) throws SQLException;
     }
 
-    /** Reads all rows of the answer at hand. */
+    /** Maps all rows of the current result. */
     public <R> List<R> all(Reader<R> reader) throws SQLException {
         try (ResultSet rows = rows()) {
             List<R> all = new ArrayList<>();

@@ -9,13 +9,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How long the engine waits for an answer on a connection that it borrowed. A network that is silent, without a reset, would
- * otherwise hold a worker for as long as the pool's own {@code socketTimeout} says, by default for ever.
+ * Sets the network timeout of a borrowed connection. Without it, a network that drops packets blocks a worker for the
+ * pool's {@code socketTimeout}, which by default is forever.
  *
- * <p>A shorter limit of the application's stays, and whatever there was before is there again afterwards. Setting it costs no
- * round trip. A connection that refuses is used without.
+ * <p>A shorter timeout of the application is kept, and the original value is restored afterwards. Setting the timeout
+ * costs no round trip. A connection that rejects it is used without one.
  *
- * <p>The {@link DriverOptions} change at the same points: suspended for the engine's statements, restored for the application's.
+ * <p>The {@link DriverOptions} change at the same points: suspended for the engine's statements, restored for the
+ * application's.
  */
 public final class NetworkTimeout {
 
@@ -36,15 +37,15 @@ public final class NetworkTimeout {
         return options;
     }
 
-    /** From here on, what is sent is the engine's own. */
+    /** Applies the engine's timeout and driver options to subsequent statements. */
     public void set() {
         options.suspend();
         limitTo(limit);
     }
 
     /**
-     * From here on, what is sent is the application's, in a call that may take so long: no answer of the call may take longer.
-     * Its thread would otherwise wait for ever on a connection that fell silent, which no interrupt ends.
+     * Prepares the connection for application code that may run for {@code most}, and uses that as the timeout. An
+     * interrupt does not end a socket read, so the thread could otherwise block forever.
      */
     public void lend(Duration most) {
         options.restore();
@@ -61,11 +62,11 @@ public final class NetworkTimeout {
                 before = found;
             }
         } catch (SQLException | RuntimeException | AbstractMethodError refused) {
-            LOG.debug("the connection takes no network timeout, so nothing but the pool's bounds an answer", refused);
+            LOG.debug("the connection rejects a network timeout, so only the pool's timeout applies", refused);
         }
     }
 
-    /** From here on, what is sent is the application's. A broken connection can't be restored, and need not be. */
+    /** Restores the original timeout and driver options. Ignores a broken connection. */
     void lift() {
         options.restore();
         Integer found = before;
@@ -74,7 +75,7 @@ public final class NetworkTimeout {
             try {
                 connection.setNetworkTimeout(Runnable::run, found);
             } catch (SQLException | RuntimeException broken) {
-                LOG.debug("a connection that is given back is broken", broken);
+                LOG.debug("the network timeout of a broken connection cannot be restored", broken);
             }
         }
     }

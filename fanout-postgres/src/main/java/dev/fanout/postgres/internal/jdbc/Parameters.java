@@ -77,12 +77,12 @@ public final class Parameters {
         return this;
     }
 
-    /** The number of the parameter that is to be set next, for others to set it. */
+    /** Returns the index of the next parameter, for code that binds it directly. */
     public int next() {
         return set + 1;
     }
 
-    /** Tells that others set so many. */
+    /** Skips parameters that the caller has bound directly. */
     public void passed(int count) {
         set += count;
     }

@@ -8,33 +8,28 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * Runs steps of the engine that are one round trip, BEGIN and COMMIT included, usually under a lease. Safe for use by many threads.
+ * Runs an engine transaction in one round trip, including BEGIN and COMMIT, usually under a lease. Thread-safe.
  *
- * <p>The statements of a step are joined, and on a connection that commits by itself the driver sends one Sync, behind the
- * last of them: the server takes them for one implicit transaction, and commits it unless one of them fails. So what must
- * hold is demanded by statements that fail themselves ({@code demand-lease.sql}, {@code demand-tails.sql}), and their states
- * are told apart here. Nothing is in doubt for longer: an owner that stops after sending holds no lock until it comes back.
+ * <p>The statements are concatenated. In autocommit mode the driver sends a single Sync after the last one, so the
+ * server runs them as one implicit transaction and commits unless one fails. Preconditions are therefore checked by
+ * statements that raise an error ({@code demand-lease.sql}, {@code demand-tails.sql}), and this class maps their
+ * SQLStates to exceptions. An owner that stalls after sending holds no locks.
  *
- * <p>An implicit transaction has the session's isolation. Where the application's pool defaults to another than READ COMMITTED,
- * or to read-only, {@code begin-step.sql} refuses before anything is written; this and all later steps then open a
- * transaction of their own, which takes a second round trip.
+ * <p>An implicit transaction uses the session's defaults. If these are read-only or not READ COMMITTED, {@code
+ * begin-step.sql} fails before anything is written. That step and all later ones then use an explicit transaction,
+ * which costs a second round trip.
  */
 public final class PipelinedTransactions {
 
-    /**
-     * The statements of a step.
-     *
-     * @param <R> what it returns
-     */
+    /** The statements of one transaction. */
     @FunctionalInterface
     public interface Step<R> {
 
         /**
-         * Sends the statements and reads the answers.
+         * Sends the statements and reads their results.
          *
-         * @param connection the connection
-         * @param opening the statement that MUST be the first
-         * @param answers how many answers that one has
+         * @param opening the name of the statement that MUST come first
+         * @param answers the number of results that the opening statement returns
          */
         R on(Connection connection, String opening, int answers) throws SQLException;
     }
@@ -83,7 +78,7 @@ public final class PipelinedTransactions {
             if (SqlFailures.forgotten(e)) {
                 throw new ForgottenException(String.valueOf(e.getMessage()));
             }
-            throw SqlFailures.ofReading("answering a step of " + lease.resource(), e);
+            throw SqlFailures.ofReading("reading the result for " + lease.resource(), e);
         }
     }
 
@@ -92,7 +87,7 @@ public final class PipelinedTransactions {
         R answer() throws SQLException;
     }
 
-    /** The session does not default to what an implicit transaction needs. */
+    /** Signals that the session's defaults are unsuitable for an implicit transaction. */
     private static final class OtherDefaults extends RuntimeException {
 
         private static final long serialVersionUID = 1L;

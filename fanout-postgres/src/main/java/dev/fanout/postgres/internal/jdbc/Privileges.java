@@ -6,7 +6,7 @@ import dev.fanout.StartRefusedException;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
-/** Says what a role lacks. */
+/** Builds the startup errors for missing database privileges. */
 public final class Privileges {
 
     private Privileges() {}
@@ -15,7 +15,7 @@ public final class Privileges {
         return refused(storeContext, role, missing, null);
     }
 
-    /** Returns the refusal where a right was missing, otherwise the failure itself where waiting helps. */
+    /** Converts an SQL failure to a {@link StartRefusedException}. Returns outages and other failures unchanged. */
     public static FanoutException orElse(StoreContext storeContext, String role, FanoutException failure) {
         if (!(failure.getCause() instanceof SQLException sql) || SqlFailures.unavailable(sql)) {
             return failure;
@@ -24,7 +24,7 @@ public final class Privileges {
             return refused(
                     storeContext,
                     role,
-                    "a right in schema " + storeContext.schema().value(),
+                    "a privilege in schema " + storeContext.schema().value(),
                     failure);
         }
         return new StartRefusedException("the store can't be opened: " + failure.getMessage(), failure);

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
-/** When this store's relays last looked into each lane and got an answer. Safe for use by many threads. */
+/** Records the time of the last successful poll of each lane by this store's relays. Thread-safe. */
 public final class RelayPollTimes {
 
     private final AtomicReferenceArray<@Nullable Long> looks = new AtomicReferenceArray<>(Limits.LANES);
@@ -15,7 +15,7 @@ public final class RelayPollTimes {
         looks.set(lane, System.nanoTime());
     }
 
-    /** How many microseconds ago that was, by lane; null for never. */
+    /** Returns the microseconds since each lane's last poll, or null for a lane that was never polled. */
     public @Nullable Long[] ages() {
         long now = System.nanoTime();
         @Nullable Long[] ages = new @Nullable Long[Limits.LANES];

@@ -4,10 +4,8 @@ package dev.fanout.postgres.internal.jdbc;
 import java.util.regex.Pattern;
 
 /**
- * The name of the store's schema. Narrower than what PostgreSQL allows, since it stands in statements, function bodies
- * and string literals; quoted wherever it does, so that a reserved word is as good as any.
- *
- * @param value the name
+ * The validated name of the store's schema. Stricter than PostgreSQL's rules, because the name appears in statements,
+ * function bodies and string literals. The identifier is always quoted, so reserved words are allowed.
  */
 public record SchemaName(String value) {
 
@@ -29,11 +27,7 @@ public record SchemaName(String value) {
         }
     }
 
-    /**
-     * Returns the name as it stands in SQL.
-     *
-     * @return the quoted identifier
-     */
+    /** Returns the name as a quoted SQL identifier. */
     public String quoted() {
         return '"' + value + '"';
     }

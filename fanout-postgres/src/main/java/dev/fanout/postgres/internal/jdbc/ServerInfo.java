@@ -8,15 +8,15 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 
 /**
- * What was found out about the server and the session's role.
+ * Describes the server and the session's role at startup.
  *
- * @param version the number, such as 170011
- * @param shown the same for people
- * @param readOnly whether sessions can't write
+ * @param version the numeric server version, such as 170011
+ * @param shown the server version for display
+ * @param readOnly whether sessions are read-only
  * @param role the role that statements run as
- * @param hasSchema whether the schema is there
- * @param mayUse whether the role may use it
- * @param hasHistory whether it has a history of migrations
+ * @param hasSchema whether the schema exists
+ * @param mayUse whether the role has USAGE on the schema
+ * @param hasHistory whether the migration history table exists
  */
 public record ServerInfo(
         int version,
@@ -30,7 +30,7 @@ public record ServerInfo(
     private static final int OLDEST = 150_000;
 
     public static ServerInfo read(StoreContext storeContext) {
-        return storeContext.sessions().autocommit("looking at the server", connection -> {
+        return storeContext.sessions().autocommit("checking the server", connection -> {
             storeContext.channelNames(connection);
             return read(connection, storeContext.statements().get("jdbc/check-server"));
         });
@@ -69,10 +69,9 @@ public record ServerInfo(
     }
 
     /**
-     * Refuses a server that can't carry a store.
+     * Checks that the server is supported, and returns this object.
      *
-     * @return this
-     * @throws StartRefusedException if it is too old or read-only
+     * @throws StartRefusedException if the server is too old or read-only
      */
     public ServerInfo check() {
         if (version < OLDEST) {

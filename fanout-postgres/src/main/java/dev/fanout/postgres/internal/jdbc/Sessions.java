@@ -14,27 +14,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Borrows connections from the application's pool for one step at a time. Never holds two, and never one across a step,
- * so that a pool of size 1 is enough; gives each back with the autocommit mode and the network timeout that it came with.
- * Safe for use by many threads.
+ * Borrows a connection from the application's pool for one step at a time. Never holds two connections or keeps one
+ * between steps, so a pool of size 1 is enough. Restores the autocommit mode and network timeout before returning a
+ * connection. Thread-safe.
  */
 public final class Sessions {
 
     private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
 
-    /** Longer than any table is looked through, and no eternity: a network may fall silent. */
+    /** The timeout for table scans: longer than any scan, but finite in case the network fails. */
     private static final Duration PATIENCE = Duration.ofHours(1);
 
     private final ConnectionSource source;
     private final Supplier<Duration> answer;
 
-    /**
-     * Makes sessions on a pool.
-     *
-     * @param pool the application's data source, whatever its autocommit default
-     * @param statements the store's statements
-     * @param answer how long an answer to a statement of the engine may take
-     */
+    /** Creates the sessions. {@code answer} supplies the network timeout for the engine's statements. */
     public Sessions(DataSource pool, Statements statements, Supplier<Duration> answer) {
         this.source = new ConnectionSource(pool, statements);
         this.answer = answer;
@@ -45,44 +39,24 @@ public final class Sessions {
         return source.borrow();
     }
 
-    /**
-     * Work on a connection.
-     *
-     * @param <R> what it returns
-     * @param <X> what it may throw besides
-     */
+    /** Work that runs on a borrowed connection. */
     @FunctionalInterface
     public interface Step<R, X extends Exception> {
 
         /**
-         * Does the work.
-         *
-         * @param connection the connection, only for as long as the step runs
-         * @return any result
-         * @throws SQLException the driver's exception, which is then mapped
-         * @throws X any other failure
+         * Runs the work. The connection is valid only during the call. The caller translates any {@link SQLException}.
          */
         R on(Connection connection) throws SQLException, X;
     }
 
-    /**
-     * Work on a connection that is in turns the engine's and the application's.
-     *
-     * @param <R> what it returns
-     * @param <X> what it may throw besides
-     */
+    /** Work on a connection that the engine and application code use in turn. */
     @FunctionalInterface
     public interface SharedStep<R, X extends Exception> {
 
         R on(Connection connection, NetworkTimeout limit) throws SQLException, X;
     }
 
-    /**
-     * A {@link SharedStep} that may commit by itself. It disarms the cancel request before it does.
-     *
-     * @param <R> what it returns
-     * @param <X> what it may throw besides
-     */
+    /** A {@link SharedStep} that may commit by itself. It disarms the cancel request before it does. */
     @FunctionalInterface
     public interface CommittingStep<R, X extends Exception> {
 
@@ -90,30 +64,16 @@ public final class Sessions {
     }
 
     /**
-     * Runs statements that each commit by themselves. Statements that are sent together commit together; where the driver's
-     * options do not ensure that, the whole step runs in one explicit transaction, which costs a second round trip.
+     * Runs a step in autocommit mode. Statements that are sent together commit together. If the driver's options do not
+     * ensure that, the whole step runs in one explicit transaction, which costs a second round trip.
      *
-     * @param <R> what the step returns
-     * @param <X> what the step may throw besides
-     * @param what what it is for, as messages say it: "reading the log"
-     * @param step what to do
-     * @return what the step returned
-     * @throws X what the step threw
+     * @param what the operation, for error messages, such as "reading the log"
      */
     public <R, X extends Exception> R autocommit(String what, Step<R, X> step) throws X {
         return autocommit(what, answer.get(), step);
     }
 
-    /**
-     * Runs statements that look through whole tables, for somebody who asked for it and waits.
-     *
-     * @param <R> what the step returns
-     * @param <X> what the step may throw besides
-     * @param what what it is for, as messages say it
-     * @param step what to do
-     * @return what the step returned
-     * @throws X what the step threw
-     */
+    /** Runs a step in autocommit mode with a one-hour timeout, for administrative calls that scan whole tables. */
     public <R, X extends Exception> R patiently(String what, Step<R, X> step) throws X {
         return autocommit(what, PATIENCE, step);
     }
@@ -152,15 +112,9 @@ public final class Sessions {
     }
 
     /**
-     * Runs a step in a transaction, and commits it. The driver sends BEGIN along with the first statement; the step
-     * begins with {@code begin-engine.sql} where isolation and durability must not be the pool's.
-     *
-     * @param <R> what the step returns
-     * @param <X> what the step may throw besides
-     * @param what what it is for, as messages say it: "publishing"
-     * @param step what to do; whatever it throws rolls back
-     * @return what the step returned
-     * @throws X what the step threw
+     * Runs a step in a transaction and commits it, or rolls back if the step throws. The driver sends BEGIN with the
+     * first statement. A step that must not depend on the pool's isolation and durability starts with {@code
+     * begin-engine.sql}.
      */
     public <R, X extends Exception> R transaction(String what, Step<R, X> step) throws X {
         return this.<R, X>shared(what, (connection, limit) -> {
@@ -173,14 +127,8 @@ public final class Sessions {
     }
 
     /**
-     * Runs a transaction that the engine shares with code of the application, which may take its time.
-     *
-     * @param <R> what the step returns
-     * @param <X> what the step may throw besides
-     * @param what what it is for, as messages say it
-     * @param step what to do; it sets and lifts the limit, and what it leaves holds for the commit
-     * @return what the step returned
-     * @throws X what the step threw
+     * Runs a transaction that includes application code, which may be slow. The step manages the network timeout, and
+     * its last setting also applies to the commit.
      */
     public <R, X extends Exception> R shared(String what, SharedStep<R, X> step) throws X {
         return this.<R, X>committing(what, (connection, limit, cancel) -> step.on(connection, limit));
@@ -199,8 +147,7 @@ public final class Sessions {
             boolean before = connection.getAutoCommit();
             connection.setAutoCommit(false);
             try {
-                // The commit is never cancelled: that would expose the application's data before a synchronous standby
-                // has it.
+                // Never cancel the commit: that would expose the data before a synchronous standby has it.
                 R result = cancelledIfAbandoned(connection, limit, step);
                 connection.commit();
                 return result;
@@ -228,14 +175,8 @@ public final class Sessions {
     }
 
     /**
-     * Runs work of the application in a transaction, and commits it. What the work throws rolls back, and arrives as it
-     * was thrown, the driver's exceptions included; only borrowing and committing are ours to report.
-     *
-     * @param <R> what the work returns
-     * @param what what it is for, as messages say it
-     * @param work what to do
-     * @return what the work returned
-     * @throws Exception what the work threw
+     * Runs application work in a transaction and commits it. If the work throws, rolls back and rethrows the exception
+     * unchanged, even an {@link SQLException}. Only failures to borrow or commit are translated.
      */
     public <R> R lend(String what, Appends.Work<Connection, R> work) throws Exception {
         try {
@@ -249,12 +190,14 @@ public final class Sessions {
         }
     }
 
-    /** The driver answers the commit of a failed transaction as if it had been one, though the server rolls back. */
+    /**
+     * Throws if the transaction is aborted. The driver would report a successful commit while the server rolls back.
+     */
     public static void refuseIfFailed(Connection connection) throws SQLException {
         if (!connection.getAutoCommit() && isFailed(connection)) {
             throw new FanoutException(
-                    "nothing was committed: a statement of the transaction failed, and the work went on"
-                            + " and returned: let the exception out, or roll back to a savepoint set before the statement");
+                    "nothing was committed: a statement of the transaction failed, and the work continued"
+                            + " and returned: propagate the exception, or roll back to a savepoint set before the statement");
         }
     }
 
@@ -265,7 +208,9 @@ public final class Sessions {
         return isFailedAsTheServerSays(connection);
     }
 
-    /** Where a wrapper hides the driver's connection, a round trip tells. (isValid would not: the connection is fine.) */
+    /**
+     * Probes with a savepoint if a wrapper hides the driver's connection. {@code isValid} ignores aborted transactions.
+     */
     private static boolean isFailedAsTheServerSays(Connection connection) throws SQLException {
         try {
             connection.setSavepoint();
@@ -288,7 +233,7 @@ public final class Sessions {
         }
     }
 
-    /** Takes a checked exception of the application past our own handling of the driver's. */
+    /** Wraps a checked exception of the application, so that it bypasses the translation of driver exceptions. */
     private static final class Carried extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
@@ -309,14 +254,14 @@ public final class Sessions {
         }
     }
 
-    /** A broken connection can't be restored, and need not be: its pool throws it away. */
+    /** Restores the autocommit mode. Ignores a broken connection, which the pool discards. */
     private static void restore(Connection connection, boolean autoCommit) {
         try {
             if (connection.getAutoCommit() != autoCommit) {
                 connection.setAutoCommit(autoCommit);
             }
         } catch (SQLException broken) {
-            LOG.debug("a connection that is given back is broken", broken);
+            LOG.debug("the autocommit mode of a broken connection cannot be restored", broken);
         }
     }
 }

@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Tells what a driver's exception means, by its SQLState wherever that is enough. */
+/** Classifies and translates driver exceptions, by SQLState where possible. */
 public final class SqlFailures {
 
     /** admin_shutdown, crash_shutdown, cannot_connect_now, idle_session_timeout. */
@@ -29,20 +29,14 @@ public final class SqlFailures {
 
     private SqlFailures() {}
 
-    /**
-     * Turns a driver's exception into one of ours.
-     *
-     * @param what what was tried
-     * @param failure the driver's exception
-     * @return what to throw
-     */
+    /** Translates a driver exception. {@code what} names the failed operation. */
     public static FanoutException of(String what, SQLException failure) {
         if (!unavailable(failure)) {
             return new SqlFailedException(what + remedy(failure), failure);
         }
         String why = readOnly(failure)
                 ? StandbyGuard.REFUSED
-                : "the database can't be reached or was lost on the way: " + reason(failure);
+                : "the database can't be reached or the connection was lost: " + reason(failure);
         return new StoreUnavailableException(what + ": " + why, failure);
     }
 
@@ -58,7 +52,7 @@ public final class SqlFailures {
         };
     }
 
-    /** Pools wrap what the server said, once or more often. */
+    /** Returns the message of the root cause, because pools wrap the server's error. */
     public static String reason(Throwable failure) {
         Throwable deepest = failure;
         for (int depth = 0; depth < DEEPEST && deepest.getCause() != null; depth++) {
@@ -69,25 +63,19 @@ public final class SqlFailures {
     }
 
     /**
-     * Picks out of the driver's exceptions those that say that so much can't be read.
+     * Checks whether a read failed because its result was too large, and otherwise returns the failure.
      *
-     * @param what what was read
-     * @param failure the driver's exception
-     * @return the driver's exception, where it says anything else
-     * @throws UnreadableException if less may be readable
+     * @throws UnreadableException if a smaller read may succeed
      */
     public static SQLException ofReading(String what, SQLException failure) {
         if (unreadable(failure)) {
-            throw new UnreadableException(what + ": what is stored there can't be read at once", failure);
+            throw new UnreadableException(what + ": the stored data is too large to read at once", failure);
         }
         return failure;
     }
 
     /**
-     * Says whether the database could not be reached, had no room, or was lost on the way.
-     *
-     * @param failure the driver's or the pool's exception
-     * @return whether trying again later is right
+     * Returns whether the failure is transient: the database is unreachable, out of resources, or the connection broke.
      */
     public static boolean unavailable(SQLException failure) {
         String state = state(failure);
@@ -99,11 +87,8 @@ public final class SqlFailures {
     }
 
     /**
-     * Says whether an answer was more than the server can make (program_limit_exceeded), or than a process, the server's or
-     * this one, has memory for (out_of_memory, which the driver says of itself too).
-     *
-     * @param failure the driver's exception
-     * @return whether asking for less may help
+     * Returns whether a result exceeded a server limit (program_limit_exceeded) or the memory of the server or driver
+     * (out_of_memory). A smaller read may succeed.
      */
     static boolean unreadable(SQLException failure) {
         return TOO_MUCH.contains(state(failure)) || exceedsResultBuffer(failure);
@@ -115,102 +100,56 @@ public final class SqlFailures {
                 && String.valueOf(failure.getMessage()).contains("maxResultBuffer");
     }
 
-    /**
-     * Says whether a statement wrote where nothing can be written.
-     *
-     * @param failure the driver's exception
-     * @return whether the transaction is read-only
-     */
+    /** Returns whether a write failed because the transaction is read-only. */
     public static boolean readOnly(SQLException failure) {
         return state(failure).equals(READ_ONLY);
     }
 
-    /**
-     * Says whether an earlier statement had failed the transaction.
-     *
-     * @param failure the driver's exception
-     * @return whether only a rollback is possible
-     */
+    /** Returns whether an earlier statement had aborted the transaction. */
     public static boolean failedTransaction(SQLException failure) {
         return state(failure).equals("25P02");
     }
 
     /**
-     * Says whether the server knows the user or the database not, or refuses the password (class 28, invalid_catalog_name).
-     *
-     * @param failure the driver's or the pool's exception
-     * @return whether it refused the login
+     * Returns whether the login failed because of the user, password or database name (class 28, invalid_catalog_name).
      */
     public static boolean refusesLogin(SQLException failure) {
         return state(failure).startsWith("28") || state(failure).equals("3D000");
     }
 
-    /**
-     * Says whether the tables or functions are not there, or may not be used.
-     *
-     * @param failure the driver's exception
-     * @return whether a schema, table or function was missing
-     */
+    /** Returns whether a schema, table or function is missing. */
     public static boolean missing(SQLException failure) {
         return Set.of("3F000", "42P01", "42883").contains(state(failure));
     }
 
-    /**
-     * Says whether a right was missing.
-     *
-     * @param failure the driver's exception
-     * @return whether it was
-     */
+    /** Returns whether a privilege is missing. */
     public static boolean forbidden(SQLException failure) {
         return state(failure).equals("42501");
     }
 
-    /**
-     * Says whether a step of the engine was refused because another owns its lease.
-     *
-     * @param failure the driver's exception
-     * @return whether it was
-     */
+    /** Returns whether a write was rejected because another node owns the lease. */
     public static boolean fenced(SQLException failure) {
         return state(failure).equals("FO002");
     }
 
-    /**
-     * Says whether a step of the engine was refused because the database has lost commits.
-     *
-     * @param failure the driver's exception
-     * @return whether it was
-     */
+    /** Returns whether a write was rejected because the database has lost commits. */
     static boolean forgotten(SQLException failure) {
         return state(failure).equals("FO003");
     }
 
     /**
-     * Says whether a step of the engine was refused because the session's defaults are not those of the server.
-     *
-     * @param failure the driver's exception
-     * @return whether it was
+     * Returns whether an implicit transaction was rejected because of the session's isolation or read-only default.
      */
     static boolean otherDefaults(SQLException failure) {
         return state(failure).equals("FO004");
     }
 
-    /**
-     * Says whether the server ended the session for what it did, or did not, in its transaction.
-     *
-     * @param failure the driver's exception
-     * @return whether it did
-     */
+    /** Returns whether the server ended the session because a transaction or idle-in-transaction timeout expired. */
     public static boolean sessionEnded(SQLException failure) {
         return SESSION_ENDED.contains(state(failure));
     }
 
-    /**
-     * Says whether the step of a delivery was refused because its transaction is not the one that it began.
-     *
-     * @param failure the driver's exception
-     * @return whether it was
-     */
+    /** Returns whether a checkpoint was rejected because it is not in the transaction that the delivery began. */
     public static boolean otherTransaction(SQLException failure) {
         return state(failure).equals("FO005");
     }

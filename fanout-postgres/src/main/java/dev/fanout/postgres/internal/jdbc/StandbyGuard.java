@@ -8,8 +8,8 @@ import java.time.Duration;
 import org.postgresql.PGConnection;
 
 /**
- * Keeps the engine off a standby: nothing can be written there, and what is read may be old. It is an outage like any other, since
- * one that an address leads to in a failover is about to be promoted.
+ * Rejects connections to a standby, which accepts no writes and may return stale data. This counts as an outage,
+ * because a standby reached during a failover is about to be promoted.
  */
 public final class StandbyGuard {
 
@@ -20,9 +20,9 @@ public final class StandbyGuard {
 
     private StandbyGuard() {}
 
-    /** Throws what counts as an outage if a connection leads to a standby. */
+    /** Throws a transient connection exception if the server is a standby. */
     public static void refuse(Connection connection) throws SQLException {
-        // what it said last may be from before its promotion: it says so again with any answer
+        // The cached status may predate a promotion. The round trip of isValid refreshes it.
         if (isReported(connection)
                 && connection.isValid(Math.toIntExact(ANSWER.toSeconds()))
                 && isReported(connection)) {
@@ -30,7 +30,7 @@ public final class StandbyGuard {
         }
     }
 
-    /** Whether the server called itself a standby in its last answer; that costs no question. A lost connection says nothing. */
+    /** Returns whether the server last reported being a standby, without a round trip. False for a lost connection. */
     public static boolean isReported(Connection connection) {
         try {
             return connection.isWrapperFor(PGConnection.class)

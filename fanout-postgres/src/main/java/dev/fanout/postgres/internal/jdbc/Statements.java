@@ -11,10 +11,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * The statements, one resource file each, ready for a schema. Safe for use by many threads.
+ * Loads and caches the SQL statements, one resource file each, with the schema name substituted. Thread-safe.
  *
- * <p>What goes over the wire has lost the comments of the file, but begins with its name, so that a statement seen in
- * {@code pg_stat_activity} or a server log leads back to its file.
+ * <p>A statement is sent without the file's comments and prefixed with its name, so that an entry in {@code
+ * pg_stat_activity} or the server log identifies its file.
  */
 public final class Statements {
 
@@ -23,11 +23,6 @@ public final class Statements {
     private final SchemaName schema;
     private final Map<String, String> loaded = new ConcurrentHashMap<>();
 
-    /**
-     * Makes the statements of a schema.
-     *
-     * @param schema the schema
-     */
     public Statements(SchemaName schema) {
         this.schema = schema;
     }
@@ -42,29 +37,19 @@ public final class Statements {
         return loaded.computeIfAbsent(name, this::load);
     }
 
-    /**
-     * Joins statements that are sent in one round trip. Parameters count on through all of them.
-     *
-     * @param names the files' names without their endings
-     * @return the SQL of all, in order
-     */
+    /** Joins the named statements for one round trip. Parameter indexes continue across the statements. */
     public String chain(String... names) {
         String key = String.join(";", names);
         String known = loaded.get(key);
         if (known == null) {
-            // not within computeIfAbsent, which must not change the map that it computes for
+            // Not computeIfAbsent: get() modifies the same map.
             known = Arrays.stream(names).map(this::get).collect(Collectors.joining(";\n"));
             loaded.put(key, known);
         }
         return known;
     }
 
-    /**
-     * Returns a file as it is, for people: with its comments, but for this schema.
-     *
-     * @param path the resource's path below the module's folder
-     * @return the text
-     */
+    /** Returns a resource with its comments intact and the schema name substituted. */
     public String text(String path) {
         return raw(path).replace("${schema}", schema.quoted()).replace("${name}", schema.value());
     }
@@ -79,7 +64,7 @@ public final class Statements {
         return "/* fanout " + name.substring(name.indexOf('/') + 1) + " */ " + bare;
     }
 
-    /** Returns a file byte for byte, as checksums want it. */
+    /** Returns a resource unchanged, as needed for checksums. */
     public static String raw(String path) {
         try (InputStream file = Statements.class.getResourceAsStream(FOLDER + path)) {
             if (file == null) {

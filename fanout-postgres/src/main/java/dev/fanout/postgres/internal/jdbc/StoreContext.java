@@ -18,8 +18,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the parts of a store share: its schema, statements and connections, and what was declared when it was opened.
- * Safe for use by many threads.
+ * Holds the state that a store's components share: schema, statements, connections and the declaration. Thread-safe.
  */
 public final class StoreContext {
 
@@ -35,19 +34,12 @@ public final class StoreContext {
     private final AtomicInteger highestIncarnation = new AtomicInteger();
     private volatile @Nullable Backend listening;
 
-    /** The server's side of a connection: with its start, since a pid is used again. */
+    /** Identifies a server process. Includes the start time, because pids are reused. */
     public record Backend(int pid, OffsetDateTime start) {}
 
-    /** What an append to a lane needs to wake its relay, hashed once. */
+    /** The precomputed lock key and channel with which an append wakes a lane's relay. */
     public record AppendWake(long key, String channel) {}
 
-    /**
-     * Makes the shared parts.
-     *
-     * @param schema the store's schema
-     * @param pool the application's data source
-     * @param direct opens connections beside the pool
-     */
     public StoreContext(SchemaName schema, DataSource pool, DirectConnections direct) {
         this.schema = schema;
         this.statements = new Statements(schema);
@@ -55,87 +47,52 @@ public final class StoreContext {
         this.direct = direct;
     }
 
-    /**
-     * Returns the schema.
-     *
-     * @return its name
-     */
     public SchemaName schema() {
         return schema;
     }
 
-    /**
-     * Returns the statements.
-     *
-     * @return the statements of the schema
-     */
     public Statements statements() {
         return statements;
     }
 
-    /**
-     * Returns the pool's connections.
-     *
-     * @return what borrows them
-     */
     public Sessions sessions() {
         return sessions;
     }
 
-    /**
-     * Returns the connections beside the pool.
-     *
-     * @return what opens them
-     */
     public DirectConnections direct() {
         return direct;
     }
 
     /**
-     * Keeps what was declared. Comes before the first connection, so that appends know it while the database is down.
-     *
-     * @param declared what this process declares
+     * Stores the declaration. Called before the first connection, so that it is available while the database is down.
      */
     public void declare(Declaration declared) {
         declaration = declared;
     }
 
-    /**
-     * Returns what payloads that are read are decoded with.
-     *
-     * @return the declared codec
-     */
     public Codec codec() {
         return declared().codec();
     }
 
-    /**
-     * Returns the engine's numbers.
-     *
-     * @return the declared settings
-     */
     public Settings settings() {
         return declared().settings();
     }
 
     /**
-     * Returns how long the server waits for the next statement of an engine's transaction before it ends the session: half a
-     * lease. A stalled owner that holds its lease row's lock is then gone before its lease is over to anyone else.
-     *
-     * @return the value of {@code idle_in_transaction_session_timeout}, with its unit
+     * Returns the {@code idle_in_transaction_session_timeout} for the engine's transactions, with its unit. It is half
+     * the lease length, so a stalled owner releases the lock on its lease row before other nodes try to take over.
      */
     public String idleTimeout() {
         return idleLimit().toMillis() + "ms";
     }
 
-    /** The same, as a duration. */
+    /** Returns {@link #idleTimeout} as a duration. */
     public Duration idleLimit() {
         return Duration.ofMillis(Math.max(1, settings().leaseLength().toMillis() / 2));
     }
 
     /**
-     * How long an answer to a statement of the engine may take: the length of a lease. Whoever waited longer has lost what it
-     * wrote for.
+     * Returns the network timeout for the engine's statements: the lease length, after which the lease is lost anyway.
      */
     private Duration answer() {
         Declaration known = declaration;
@@ -152,23 +109,13 @@ public final class StoreContext {
         return known;
     }
 
-    /**
-     * Returns the names to wake by, asking the server for the database's name the first time.
-     *
-     * @return the names
-     */
+    /** Returns the channel names. The first call queries the database name. */
     public ChannelNames channelNames() {
         ChannelNames known = channelNames;
         return known != null ? known : sessions.autocommit("reading the database's name", this::channelNames);
     }
 
-    /**
-     * Returns the names to wake by, asking through a connection at hand the first time.
-     *
-     * @param connection any connection to the database, in any live transaction
-     * @return the names
-     * @throws SQLException if asking failed
-     */
+    /** Returns the channel names. The first call queries the database name on this connection, in any transaction. */
     public ChannelNames channelNames(Connection connection) throws SQLException {
         ChannelNames known = channelNames;
         if (known == null) {
@@ -178,7 +125,7 @@ public final class StoreContext {
         return known;
     }
 
-    /** Keeps which backend serves the listener; null while there is none. */
+    /** Records the listener's backend, or null while the listener is disconnected. */
     public void listensOn(@Nullable Backend backend) {
         listening = backend;
     }
@@ -188,7 +135,7 @@ public final class StoreContext {
         return highestIncarnation;
     }
 
-    /** When relays looked: what the heartbeat tells others. */
+    /** Returns the relays' last poll times, which the heartbeat publishes. */
     public RelayPollTimes relayPollTimes() {
         return relayPollTimes;
     }

@@ -21,16 +21,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads slabs of published streams, each in one statement: a read of several would skip what is removed between two. */
+/** Reads batches from the log. Each read is one statement, because several could skip records removed between them. */
 public final class PostgresLog implements Log {
 
     private final StoreContext storeContext;
 
-    /**
-     * Makes the log.
-     *
-     * @param storeContext the shared parts of the store
-     */
     public PostgresLog(StoreContext storeContext) {
         this.storeContext = storeContext;
     }

@@ -30,27 +30,29 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Publishes: one look is one statement with one snapshot, in one transaction of one round trip ({@link PipelinedTransactions}).
+ * Moves events from the outbox to the log. A poll publishes with one statement and one snapshot, in a transaction of
+ * one round trip ({@link PipelinedTransactions}).
  *
- * <p>It carries the transaction's settings, the comparison of the log's tails with the remembered ones, {@code publish.sql},
- * {@code keep-frontier.sql} and the fence. Two of them fail, and with them the transaction, where it must not commit:
+ * <p>The transaction applies its settings, compares the log's tails with the relay's cached ones, runs {@code
+ * publish.sql} and {@code keep-frontier.sql}, and checks the lease (the fence). It aborts in two cases:
+ *
  * <ul>
- *   <li><i>stale</i>: the fence found no row, so another owns the lane ({@link FencedException});
- *   <li><i>forgotten</i>: a partition ends below the tail that the relay remembers, so the database has lost commits that memory
- *       outlived ({@link ForgottenException}).
+ * <li>The fence finds no row, so another node owns the lane ({@link FencedException}).
+ * <li>A partition ends below the cached tail, so the database has lost commits ({@link ForgottenException}).
  * </ul>
  *
- * <p>Invariants. The fence comes last: whoever takes the lease waits for this commit and then sees its rows. The publication
- * comes first of what writes: its transaction id is then younger than its snapshot, and {@link Publication#next} is above the
- * id of every transaction that had drawn an outbox id before. The commit does not wait for the disk: a crash loses a
- * publication as a whole, and its rows are in the outbox again. The exception is a publication that assigns tenant sequence numbers.
+ * <p>Invariants: the fence comes last, and a node that takes the lease waits for this commit and then sees its rows.
+ * The publication is the first write, so its transaction id is newer than its snapshot, and {@link Publication#next} is
+ * above the id of every transaction that had already drawn an outbox id. The commit is asynchronous: a crash loses a
+ * publication as a whole, and its rows are back in the outbox. The exception is a publication that assigns tenant
+ * sequence numbers.
  *
- * <p>A relay that waits looks often, and mostly for nothing. A look that does not expect rows begins with a probe: one
- * statement that locks and writes nothing. Only if it finds a row does the publication follow, with its own snapshot.
+ * <p>An idle relay polls often and usually finds nothing. A poll that expects no rows therefore starts with a probe
+ * that locks and writes nothing. The publication follows, with its own snapshot, only if the probe finds a row.
  */
 public final class PostgresOutbox implements Outbox {
 
-    /** Publications of this store between two removals of old frontier rows. */
+    /** The number of publications on a lane between two deletions of old frontier rows. */
     private static final int PRUNE_EVERY = 128;
 
     private final StoreContext storeContext;
@@ -61,12 +63,6 @@ public final class PostgresOutbox implements Outbox {
     private final TenantNotifyDebouncer untold;
     private final Map<Integer, Integer> unpruned = new ConcurrentHashMap<>();
 
-    /**
-     * Makes the relay's side.
-     *
-     * @param storeContext the shared parts of the store
-     * @param untold who sends the notifications that a publication leaves out
-     */
     public PostgresOutbox(StoreContext storeContext, TenantNotifyDebouncer untold) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
@@ -94,9 +90,11 @@ public final class PostgresOutbox implements Outbox {
         return publication;
     }
 
-    /** Empty if there is something to publish. */
+    /**
+     * Returns an empty publication if the outbox has no rows, or {@code Optional.empty()} if there are rows to publish.
+     */
     private Optional<Publication> probe(int lane, Frontier looked) {
-        return sessions.autocommit("looking into the outbox", connection -> {
+        return sessions.autocommit("polling the outbox", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("log/probe-outbox"))) {
                 Parameters.of(statement)
                         .add(lane)

@@ -16,10 +16,10 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
-/** Old records go, a batch at a time, in one round trip that ends with the fence. */
+/** Deletes expired log records in batches. Each deletion is one round trip that ends with the lease check. */
 public final class PostgresRetention implements Retention {
 
-    /** Into how many lines of queues a record went, as far as one batch forgets it; the next ones forget the rest. */
+    /** How many queue delivery rows a batch deletes per record, on average. Later batches delete the rest. */
     private static final int LINES = 64;
 
     private final StoreContext storeContext;
@@ -27,11 +27,6 @@ public final class PostgresRetention implements Retention {
     private final Statements statements;
     private final PipelinedTransactions steps;
 
-    /**
-     * Makes the retention.
-     *
-     * @param storeContext the shared parts of the store
-     */
     public PostgresRetention(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
@@ -61,7 +56,7 @@ public final class PostgresRetention implements Retention {
     }
 
     private void awaitAttaching(StreamPartition partition, long from) {
-        steps.run("waiting for who attaches a child", (connection, opening, answersOfOpening) -> {
+        steps.run("waiting for a concurrent attach", (connection, opening, answersOfOpening) -> {
             try (PreparedStatement statement =
                     connection.prepareStatement(statements.chain(opening, "log/await-attaching"))) {
                 Parameters.of(statement)

@@ -14,16 +14,11 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads what was published by tenant, a page in one statement. */
+/** Reads a tenant's published events, one page per statement. */
 public final class PostgresTenants implements Tenants {
 
     private final StoreContext storeContext;
 
-    /**
-     * Makes the access to the events of tenants.
-     *
-     * @param storeContext the shared parts of the store
-     */
     public PostgresTenants(StoreContext storeContext) {
         this.storeContext = storeContext;
     }

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tenants whose events were published without a notification, since the last one was less than a second old. They are notified
- * together, a second after the first of them, so that a scheduler hears of the end of a burst. Safe for use by many threads.
+ * Sends the tenant notifications that a publication suppressed because the previous one was less than a second old.
+ * They are sent together, one second after the first was suppressed, so that a scheduler learns of the last events of a
+ * burst. Thread-safe.
  */
 public final class TenantNotifyDebouncer {
 
@@ -26,39 +27,33 @@ public final class TenantNotifyDebouncer {
     private final Platform platform;
     private final Set<String> untold = new HashSet<>();
 
-    /**
-     * Makes an empty list.
-     *
-     * @param storeContext the shared parts of the store
-     * @param platform the timer
-     */
     public TenantNotifyDebouncer(StoreContext storeContext, Platform platform) {
         this.storeContext = storeContext;
         this.platform = platform;
     }
 
-    /** MUST follow the commit of the publication: whoever is notified looks at once. */
+    /** Schedules notifications. MUST be called after the publication commits, because receivers query immediately. */
     synchronized void add(Set<String> tenants) {
         boolean first = untold.isEmpty();
         if (untold.addAll(tenants) && first) {
             try {
                 platform.schedule(LATER, () -> platform.execute(this::tell));
             } catch (RejectedExecutionException closing) {
-                LOG.debug("tenants are left to the closing of the store", closing);
+                LOG.debug("the store is closing and will send the pending tenant notifications", closing);
             }
         }
     }
 
-    /** {@return whether any notification is owed} */
+    /** Returns whether any notification is pending. */
     public synchronized boolean any() {
         return !untold.isEmpty();
     }
 
-    /** Notifies of all of them now; a second later if that fails. */
+    /** Sends all pending notifications. Retries after one second on failure. */
     public void tell() {
         Set<String> tenants = take();
         try {
-            storeContext.sessions().autocommit("notifying of tenants", connection -> {
+            storeContext.sessions().autocommit("sending tenant notifications", connection -> {
                 try (PreparedStatement statement =
                         connection.prepareStatement(storeContext.statements().get("log/notify-tenants"))) {
                     Parameters.of(statement).add(tenants.toArray(String[]::new));

@@ -12,10 +12,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Which lanes have a stream that numbers the events of each tenant, and are published by {@code publish-numbered.sql}: all
- * others are spared what that costs. Asked once for each lease of a lane. It can't change under a lease, since whoever stores
- * such a stream raises the lane's token, and a relay that knew of none commits nothing from then on. Safe for use by many
- * threads.
+ * Caches which lanes have a stream with tenant sequence numbers. Only those lanes pay the cost of {@code
+ * publish-numbered.sql}. The value is queried once per lease and cannot change during it: registering such a stream
+ * raises the lane's token, which fences the current relay. Thread-safe.
  */
 final class TenantSequenceLanes {
 
@@ -30,7 +29,7 @@ final class TenantSequenceLanes {
         this.statements = storeContext.statements();
     }
 
-    /** Whether a lane has such a stream, as the holder of its lease must know it. */
+    /** Returns whether the lane has a stream with tenant sequence numbers under this lease. */
     boolean isOn(Lease lease, int lane) {
         Known known = lanes.get(lane);
         if (known == null || !known.lease().equals(lease)) {
@@ -41,7 +40,7 @@ final class TenantSequenceLanes {
     }
 
     private boolean read(int lane) {
-        return sessions.autocommit("looking for streams that number events", connection -> {
+        return sessions.autocommit("finding streams with tenant sequence numbers", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("log/find-numbering"))) {
                 Parameters.of(statement).add(lane);
                 try (ResultSet row = statement.executeQuery()) {

@@ -4,7 +4,7 @@ package dev.fanout.postgres.internal.notify;
 import dev.fanout.spi.Wakes.Awaited;
 import java.util.Optional;
 
-/** What is waited for, as a notification says it: {@code child/partition/entity/version}. No name of a child has a slash in it. */
+/** Encodes an {@link Awaited} as the payload {@code child/partition/entity/version}. Child names contain no slash. */
 final class AwaitPayload {
 
     private static final int PARTS = 4;
@@ -21,7 +21,7 @@ final class AwaitPayload {
                 Long.toString(awaited.version()));
     }
 
-    /** Any user of the database may notify: what can't be read is nothing. */
+    /** Parses a payload. Returns empty if it is malformed, because any database user can send notifications. */
     static Optional<Awaited> read(String words) {
         String[] parts = words.split("/", -1);
         try {

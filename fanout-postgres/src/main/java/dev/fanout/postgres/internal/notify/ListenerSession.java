@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
-/** The listener's connection: everything that is said on it. Used by the listener's thread alone, but for {@link #abort}. */
+/** Runs all statements on the listener's connection. Confined to the listener thread, except for {@link #abort}. */
 final class ListenerSession implements AutoCloseable {
 
     private final Connection connection;
@@ -50,20 +50,17 @@ final class ListenerSession implements AutoCloseable {
     void listen() throws SQLException {
         execute(statements.get("notify/keep-session-alive"));
         for (String channel : channels) {
-            // LISTEN takes a name and no parameter; ours are letters, digits and '_'
+            // LISTEN takes no parameters. Substitution is safe: channel names contain only letters, digits and '_'.
             execute(statements.get("notify/listen").replace("${channel}", channel));
         }
     }
 
-    /**
-     * What was heard.
-     *
-     * @param channel where
-     * @param words with which payload, empty for most
-     */
+    /** A received notification. Most have an empty payload. */
     record Notice(String channel, String words) {}
 
-    /** Returns the different notices that came, after waiting for the first at most so long; zero only looks. */
+    /**
+     * Returns the distinct notifications received, waiting at most {@code wait} for the first. Zero does not block.
+     */
     List<Notice> heard(Duration wait) throws SQLException {
         PGNotification[] notifications =
                 wait.isZero() ? driver.getNotifications() : driver.getNotifications(Math.toIntExact(wait.toMillis()));
@@ -83,24 +80,24 @@ final class ListenerSession implements AutoCloseable {
         }
     }
 
-    /** Lets go of a lane's lock, and returns the lowest transaction id that had not been given out afterwards. */
+    /** Releases a lane's wake lock, and then returns the next transaction id to be assigned. */
     long unlock(int lane) throws SQLException {
         try (PreparedStatement statement = prepare("notify/release-wake-lock")) {
             statement.setLong(1, names.key(lane));
             if (answer(statement) != 1) {
                 throw new SQLException(
                         "the session that took the wake lock of lane " + lane
-                                + " is not the one that answers: is there a transaction pooler in between?",
+                                + " is not the current session: is there a transaction pooler in between?",
                         "08003");
             }
         }
-        // MUST be a later statement: 6.2's proof needs every append that was refused to have a lower id
+        // MUST be a later statement: every append that skipped its NOTIFY needs a lower id. See PostgresWakes.
         try (PreparedStatement statement = prepare("notify/read-next-transaction-id")) {
             return answer(statement);
         }
     }
 
-    /** Which backend this session is served by. */
+    /** Returns the backend of this session. */
     StoreContext.Backend backend() throws SQLException {
         try (PreparedStatement statement = prepare("notify/read-own-backend");
                 ResultSet row = statement.executeQuery()) {
@@ -110,12 +107,12 @@ final class ListenerSession implements AutoCloseable {
     }
 
     /**
-     * Another session that holds a lane's lock.
+     * Another session that holds a lane's wake lock.
      *
-     * @param pid its backend
-     * @param node the node that it listens for; null for nobody's
-     * @param heartbeat that node's counter
-     * @param lease the length of that node's lease
+     * @param pid its backend's process id
+     * @param node the node that it listens for, or null if there is none
+     * @param heartbeat that node's heartbeat counter
+     * @param lease that node's lease length
      */
     record Holder(int pid, @Nullable Long node, long heartbeat, Duration lease) {}
 
@@ -134,7 +131,7 @@ final class ListenerSession implements AutoCloseable {
         }
     }
 
-    /** Ends a session that holds a lane's lock, if it still does. */
+    /** Terminates the holder's session if it still holds the lane's wake lock. */
     void end(int lane, Holder holder) throws SQLException {
         try (PreparedStatement statement = prepare("notify/terminate-wake-holder")) {
             statement.setLong(1, names.key(lane));
@@ -143,7 +140,10 @@ final class ListenerSession implements AutoCloseable {
         }
     }
 
-    /** Asks whether the session still listens, if there was no answer for some time. A dead connection fails here. */
+    /**
+     * Checks that the session still listens, if the server has not responded for {@code silence}. Detects a dead
+     * connection.
+     */
     void pingAfter(Duration silence) throws SQLException {
         if (System.nanoTime() - lastAnswer < silence.toNanos()) {
             return;
@@ -160,7 +160,7 @@ final class ListenerSession implements AutoCloseable {
         return connection.prepareStatement(statements.get(name));
     }
 
-    /** The single number of a single row. A truth is one, an untruth zero. */
+    /** Runs a query that returns one number. Conditions are returned as 1 or 0. */
     private long answer(PreparedStatement statement) throws SQLException {
         try (ResultSet rows = statement.executeQuery()) {
             rows.next();
@@ -176,7 +176,7 @@ final class ListenerSession implements AutoCloseable {
         lastAnswer = System.nanoTime();
     }
 
-    /** Breaks the connection from another thread: whoever waits on it fails at once. */
+    /** Aborts the connection from another thread. A call that is blocked on it fails immediately. */
     void abort() throws SQLException {
         connection.abort(Runnable::run);
     }

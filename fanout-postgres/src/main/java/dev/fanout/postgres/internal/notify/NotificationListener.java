@@ -24,27 +24,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that owns the listener's connection, from {@link #start} to {@link #stop}.
+ * The thread that owns the LISTEN connection and the wake locks, from {@link #start} to {@link #stop}.
  *
- * <p>Its connection is either <i>idle</i>: no lane is held or wanted, and the thread blocks in the driver for
- * {@link #IDLE_WAIT} at a time, which sends nothing; or <i>busy</i>: the thread waits for wishes instead, looking at the
- * socket every {@link #BUSY_WAIT}, so that to let go of a lock takes one round trip and no wait. After an append was heard it
- * stays busy for {@link #EXPECTING}, since its relay is about to wish for the lock; under load, when it matters that appends
- * cease to notify, the next notification ends an idle wait at once.
+ * <p>While no wake lock is held or requested, the thread is <i>idle</i>: it blocks in the driver for {@link #IDLE_WAIT}
+ * at a time, which sends nothing. Otherwise it is <i>busy</i>: it waits for lock requests and checks the socket every
+ * {@link #BUSY_WAIT}, so that releasing a lock takes one round trip and no delay. After an append notification it stays
+ * busy for {@link #EXPECTING}, because the relay is about to request the lock. Under load, when it matters that appends
+ * stop notifying, the next notification ends an idle wait immediately.
  *
- * <p>Invariants: LISTEN is answered before the hearer is told of the connection; at the end of a connection, however it
- * ends, all holds are lost before the next attempt; two attempts are at least a second apart.
+ * <p>Invariants: LISTEN completes before the {@link Hearer} is notified of the connection. When a connection ends, all
+ * locks are marked as lost before the next attempt. Attempts are at least one second apart.
  *
- * <p>A connection whose other end is gone without a word fails at the next ping, which comes after {@link #SILENCE} without an
- * answer and may itself take {@link #ANSWER}: together below the 15 seconds that are promised, and far enough apart that an
- * idle node stays at a fraction of a statement per second.
+ * <p>A ping detects a half-open connection. It is sent after {@link #SILENCE} without a response and times out after
+ * {@link #ANSWER}. Their sum is below the documented 15 seconds, and an idle node sends well under one statement per
+ * second.
  *
- * <p>Behind a transaction pooler the thread ends before it sends LISTEN, a lock or a setting, because they would stay on a
- * session that other clients use. The engine then polls.
+ * <p>Behind a transaction pooler the thread ends before it sends LISTEN, a lock or a setting, because they would stay
+ * on a session that other clients use. The engine then polls.
  */
 final class NotificationListener implements Runnable {
 
-    /** How long a session may stand in the way of the wake lock. Longer than a lease changes hands while nobody is dead. */
+    /** How long another session may hold the wake lock before it is examined. Longer than a normal lease transfer. */
     static final Duration PATIENCE = Duration.ofSeconds(5);
 
     private static final Duration IDLE_WAIT = Duration.ofMillis(100);
@@ -57,7 +57,7 @@ final class NotificationListener implements Runnable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NotificationListener.class);
 
-    /** Tries for one lane's lock that were refused. */
+    /** The retry state after failed attempts to take one lane's wake lock. */
     private static final class Refused {
         private final long since = System.nanoTime();
         private long retryAt = since;
@@ -65,7 +65,7 @@ final class NotificationListener implements Runnable {
         private @Nullable Holder suspect;
         private long suspectedSince = since;
 
-        /** Whether nobody is alive for whom the holder listens: its node's counter has stood still for its lease. */
+        /** Returns whether the holder has no node, or its node's heartbeat has not advanced for a lease length. */
         boolean isDead(Holder holder) {
             if (holder.node() == null) {
                 return true;
@@ -101,13 +101,13 @@ final class NotificationListener implements Runnable {
         thread.start();
     }
 
-    /** Ends the thread and the connection, with all locks. */
+    /** Stops the thread and closes the connection, which releases all locks. */
     void stop() {
         stopping = true;
         holds.ring();
         join(IDLE_WAIT.multipliedBy(3));
         abort();
-        // it may be connecting, or pausing
+        // The thread may be connecting or in backoff.
         thread.interrupt();
         join(IDLE_WAIT.multipliedBy(5));
     }
@@ -126,7 +126,7 @@ final class NotificationListener implements Runnable {
             try {
                 open.abort();
             } catch (SQLException e) {
-                LOG.debug("the listener's connection can't be broken", e);
+                LOG.debug("the listener's connection cannot be aborted", e);
             }
         }
     }
@@ -211,7 +211,7 @@ final class NotificationListener implements Runnable {
         return new ListenerSession(connection, storeContext.statements(), names, List.copyOf(channels.keySet()));
     }
 
-    /** One round: wishes, notifications, ping; then a wait, where waiting is left to us. */
+    /** Runs one iteration: processes lock requests, dispatches notifications, pings, and waits if busy. */
     private void serve(ListenerSession open) throws SQLException, InterruptedException {
         for (int lane : holds.leaving()) {
             holds.left(lane, open.unlock(lane));
@@ -253,7 +253,9 @@ final class NotificationListener implements Runnable {
         }
     }
 
-    /** Most refusals are an append's own try of that moment. One that lasts is a session that should not be there. */
+    /**
+     * Backs off after a failed lock attempt. Usually an append held the lock briefly; a lasting holder may be stale.
+     */
     private void refused(ListenerSession open, int lane) throws SQLException {
         Refused tries = refused.computeIfAbsent(lane, unused -> new Refused());
         long now = System.nanoTime();
@@ -265,7 +267,10 @@ final class NotificationListener implements Runnable {
         tries.pause = tries.pause.multipliedBy(2).compareTo(LAST_RETRY) < 0 ? tries.pause.multipliedBy(2) : LAST_RETRY;
     }
 
-    /** A node that lives is let be: it lets go when it finds that it does not lead the lane, and this relay stays awake so long. */
+    /**
+     * Terminates the holder's session if its node is dead. A live node releases the lock when it finds that it no
+     * longer owns the lane, and this relay stays awake until then.
+     */
     private boolean endHolder(ListenerSession open, int lane, Refused tries) throws SQLException {
         Optional<Holder> holder = open.holder(lane);
         if (holder.isEmpty() || !tries.isDead(holder.get())) {
@@ -281,7 +286,7 @@ final class NotificationListener implements Runnable {
             if (!SqlFailures.forbidden(e)) {
                 throw e;
             }
-            LOG.debug("no right to end the session that holds the wake lock: the relay stays awake. lane={}", lane, e);
+            LOG.debug("no privilege to terminate the wake lock's holder; the relay stays awake. lane={}", lane, e);
         }
         return true;
     }
@@ -318,13 +323,15 @@ final class NotificationListener implements Runnable {
         }
     }
 
-    /** No warning: the engine gives one, of the outage that this is a part of, or if it lasts while the database answers. */
+    /**
+     * Logs at INFO. The engine warns about a general outage, or if the listener stays down while the database is up.
+     */
     private void down(Exception why) {
         if (!stopping && !down) {
             LOG.info(
-                    "the listener's connection was lost; the relay polls until it is made again. cause={}",
+                    "the listener's connection was lost; the relay polls until it reconnects. cause={}",
                     why.toString());
-            LOG.debug("how it was lost", why);
+            LOG.debug("the listener's connection failed", why);
             down = true;
         }
     }

@@ -15,53 +15,49 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wakes by LISTEN, and the wake lock of each lane.
+ * Wakes relays and nodes with LISTEN and NOTIFY, and manages the wake lock of each lane.
  *
- * <p><b>Who may skip its NOTIFY.</b> A transaction that notifies takes one lock of the whole cluster at commit, through the
- * flush, so that notifying commits do not group. An append therefore notifies only a relay that sleeps. While a relay is
- * awake it polls by itself and holds an exclusive advisory lock per lane; an append, as its very last expression, tries that
- * lock shared and lets go of it at once: taken means asleep, so notify; refused means awake, so nothing.
+ * <p><b>When an append skips NOTIFY.</b> A transaction that notifies holds a cluster-wide lock through its commit's
+ * flush, which prevents group commit. An append therefore notifies only a sleeping relay. An awake relay polls, and
+ * holds an exclusive advisory lock for its lane. As its last expression, an append tries to take that lock in shared
+ * mode and releases it immediately. It notifies only if it got the lock.
  *
- * <p><b>How a relay falls asleep</b>, so that no commit that skipped its NOTIFY is missed:
+ * <p><b>How a relay goes to sleep</b> without missing a commit that skipped NOTIFY:
+ *
  * <ol>
- *   <li>it lets go of the lock ({@link #letGo});
- *   <li>in a <i>later</i> statement it reads the next transaction id to be given out, the horizon;
- *   <li>it goes on polling, slowly, until a look's snapshot shows that every transaction below the horizon has ended;
- *   <li>that look, or a later one, was its last: it sleeps. A notification at any time wakes it again.
+ * <li>It releases the lock ({@link #letGo}).
+ * <li>In a <i>later</i> statement, it reads the next transaction id to be assigned, called the horizon.
+ * <li>It keeps polling slowly until a poll's snapshot shows that every transaction below the horizon has ended.
+ * <li>After that poll, or a later one, it sleeps. A notification at any time wakes it again.
  * </ol>
  *
- * <p><b>Why that is enough.</b> Take an append whose try was refused, so that it will commit in silence. It wrote its rows
- * before the try, so it had its transaction id before the try. The try came before the lock was let go of, else it would
- * have succeeded; and the horizon was read after that. So its id is below the horizon: step 3 waits for its end, and the
- * look of step 4 sees its row. Every append whose try comes later takes the lock and notifies, and LISTEN was there all the
- * time: the notification arrives at its commit. {@code models/wake.py} walks all interleavings, and finds the lost row when
- * step 3 is left out. The horizon is not the snapshot's {@code xmax}: that one is the highest id that has ended, plus one, and
- * transactions that run may be above it.
+ * <p><b>Why this is correct.</b> Consider an append that failed to get the lock and commits without notifying. It wrote
+ * its rows before trying the lock, so it already had a transaction id. The attempt preceded the release, which preceded
+ * reading the horizon. Its id is therefore below the horizon: step 3 waits for it to end, and the last poll sees its
+ * row. Any later append gets the lock and notifies, and LISTEN is active throughout. {@code models/wake.py} checks all
+ * interleavings, and finds the lost row if step 3 is omitted. The snapshot's {@code xmax} cannot serve as the horizon:
+ * it is the highest completed id plus one, and running transactions may be above it.
  *
- * <p><b>What makes it a hint.</b> The lock decides who notifies, never who may publish (that is the lease). It is only ever
- * <i>tried</i>: a queued exclusive request would make all shared tries fail while nobody polls. A relay that does not hold it
- * stays awake. A lost connection loses all locks; the server may learn of it late, and until then appends are silent:
- * so {@link #letGo} proves nothing then, the lock is tried again on the new connection, and a session that stands in the
- * way for {@link NotificationListener#PATIENCE} is ended, unless a node that is alive listens on it.
+ * <p><b>The lock is only a hint.</b> It decides which appends notify; the lease decides which node may publish. It is
+ * only ever <i>tried</i>, because a queued exclusive request would fail all shared attempts while no relay polls. A
+ * relay that does not hold it stays awake. A lost connection loses all locks, but the server may notice late, and until
+ * then appends do not notify. In that case {@link #letGo} returns no horizon, and the lock is tried again on the new
+ * connection. A session that holds it for {@link NotificationListener#PATIENCE} is terminated, unless it belongs to a
+ * live node.
  *
- * <p><b>One connection, one thread.</b> The lock must live on the connection whose loss is noticed, and the driver blocks a
- * connection that waits for notifications. So the {@link NotificationListener}'s thread alone uses it, and carries out between two waits
- * what the engine's threads leave in {@link WakeLocks}.
+ * <p><b>One connection, one thread.</b> The lock must be held on the connection whose loss is detected, and the driver
+ * blocks a connection while it waits for notifications. Only the {@link NotificationListener} thread therefore uses it.
+ * Between waits, that thread executes the requests that engine threads record in {@link WakeLocks}.
  */
 public final class PostgresWakes implements Wakes {
 
-    /** A dead connection is given this long before the relay goes on without an answer; it then stays awake. */
+    /** How long a relay waits for a lock release. On a timeout it continues and stays awake. */
     private static final Duration ANSWER = Duration.ofSeconds(1);
 
     private final StoreContext storeContext;
     private final WakeLocks holds = new WakeLocks();
     private @Nullable NotificationListener notificationListener;
 
-    /**
-     * Makes the wakes; nothing is connected before {@link #listen}.
-     *
-     * @param storeContext the shared parts of the store
-     */
     public PostgresWakes(StoreContext storeContext) {
         this.storeContext = storeContext;
     }
@@ -96,7 +92,7 @@ public final class PostgresWakes implements Wakes {
     }
 
     private void say(Function<ChannelNames, String> where, Awaited awaited) {
-        storeContext.sessions().autocommit("telling who waits", connection -> {
+        storeContext.sessions().autocommit("sending an awaitApplied notification", connection -> {
             String sql = storeContext.statements().get("notify/notify-awaited");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
@@ -122,7 +118,7 @@ public final class PostgresWakes implements Wakes {
             Thread.currentThread().interrupt();
             return OptionalLong.empty();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("an answer is a number or nothing", e);
+            throw new IllegalStateException("a wake lock release never completes exceptionally", e);
         }
     }
 }

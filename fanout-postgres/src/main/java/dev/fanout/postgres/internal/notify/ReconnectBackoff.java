@@ -5,15 +5,15 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * How long to wait before the next attempt to connect: at least a second between two attempts, growing while connections
- * fail or do not last, and jittered, so that the nodes of an application do not come back to a database all at once.
+ * Computes the delay before the listener reconnects. It is at least one second, grows while connections fail or are
+ * short-lived, and has jitter so that nodes do not all reconnect at once.
  */
 final class ReconnectBackoff {
 
-    /** No two attempts within this time. */
+    /** The minimum delay. */
     static final Duration LEAST = Duration.ofSeconds(1);
 
-    /** Growing ends here: the poll goes on meanwhile, but what is heard is heard late. */
+    /** The maximum delay before jitter. Polling continues meanwhile, with higher latency. */
     static final Duration MOST = Duration.ofSeconds(8);
 
     private final RandomGenerator random;
@@ -23,12 +23,12 @@ final class ReconnectBackoff {
         this.random = random;
     }
 
-    /** An attempt that lasted for long enough forgives those before. */
+    /** Records the end of an attempt. A connection that outlasted {@link #MOST} resets the backoff. */
     void ended(Duration lasted) {
         failures = lasted.compareTo(MOST) > 0 ? 0 : failures + 1;
     }
 
-    /** From the end of the last attempt to the beginning of the next. */
+    /** Returns the delay from the end of the last attempt to the start of the next. */
     Duration next() {
         long grown = LEAST.toNanos() << Math.min(Math.max(failures - 1, 0), 3);
         long most = Math.min(grown, MOST.toNanos());

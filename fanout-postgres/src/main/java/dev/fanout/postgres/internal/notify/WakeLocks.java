@@ -12,11 +12,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the engine's threads leave what they want of the wake locks, and the listener's thread what it has done.
+ * Passes wake lock requests from engine threads to the listener thread, and the results back.
  *
- * <p>A lane is free, wanted, held, or held and being left. Only the listener's thread takes and lets go of the lock itself;
- * the engine's threads change wishes. A wish that was withdrawn while the thread was trying for the lock is met by
- * {@link #took} answering false: the thread lets go again, and nobody was told that the lane was held.
+ * <p>A lane's lock is free, requested, held, or being released. Only the listener thread takes and releases the
+ * database lock. If a request is withdrawn while that thread acquires the lock, {@link #took} returns false and the
+ * thread releases it again; the lock is never reported as held.
  */
 final class WakeLocks {
 
@@ -29,7 +29,7 @@ final class WakeLocks {
     private final Map<Integer, Lane> lanes = new HashMap<>();
     private boolean rung;
 
-    /** Wishes to hold a lane, and says whether it is held. */
+    /** Requests a lane's lock, and returns whether it is already held. */
     synchronized boolean hold(int lane) {
         Lane state = lanes.computeIfAbsent(lane, unused -> new Lane());
         if (state.held) {
@@ -42,7 +42,10 @@ final class WakeLocks {
         return false;
     }
 
-    /** Wishes to let go of a lane: empty at once if it is not held, else what the thread answers. */
+    /**
+     * Requests the release of a lane's lock. Completes with the horizon, or with empty if the lock is not held or is
+     * lost.
+     */
     synchronized CompletableFuture<OptionalLong> letGo(int lane) {
         Lane state = lanes.computeIfAbsent(lane, unused -> new Lane());
         state.wanted = false;
@@ -58,7 +61,7 @@ final class WakeLocks {
         return answer;
     }
 
-    /** The lanes to try for. */
+    /** Returns the lanes whose locks should be acquired. */
     synchronized List<Integer> wanted() {
         List<Integer> found = new ArrayList<>(1);
         lanes.forEach((lane, state) -> {
@@ -69,7 +72,7 @@ final class WakeLocks {
         return found;
     }
 
-    /** The lanes to let go of. */
+    /** Returns the lanes whose locks should be released. */
     synchronized List<Integer> leaving() {
         List<Integer> found = new ArrayList<>(1);
         lanes.forEach((lane, state) -> {
@@ -84,7 +87,9 @@ final class WakeLocks {
         return lanes.values().stream().anyMatch(state -> state.held);
     }
 
-    /** The lock was taken. Answers false if nobody wants it any more: then it must be let go of. */
+    /**
+     * Records that the lock was acquired. Returns false if it is no longer wanted; the caller must then release it.
+     */
     synchronized boolean took(int lane) {
         Lane state = lanes.computeIfAbsent(lane, unused -> new Lane());
         state.held = state.wanted;
@@ -92,12 +97,12 @@ final class WakeLocks {
         return state.held;
     }
 
-    /** The lock was let go of. */
+    /** Records that the lock was released. */
     synchronized void left(int lane, long horizon) {
         free(lanes.computeIfAbsent(lane, unused -> new Lane()), OptionalLong.of(horizon));
     }
 
-    /** The session that held all locks is gone. */
+    /** Records that the session ended, and all locks with it. */
     synchronized void lost() {
         lanes.values().forEach(state -> {
             state.wanted = false;
@@ -113,13 +118,13 @@ final class WakeLocks {
         }
     }
 
-    /** Ends a wait of the listener's thread, now or to come. */
+    /** Ends the current or next wait of the listener thread. */
     synchronized void ring() {
         rung = true;
         notifyAll();
     }
 
-    /** Waits for a wish, or until the time is over. */
+    /** Waits for a request or until the time has elapsed. */
     synchronized void await(Duration time) throws InterruptedException {
         long end = System.nanoTime() + time.toNanos();
         long left = time.toNanos();

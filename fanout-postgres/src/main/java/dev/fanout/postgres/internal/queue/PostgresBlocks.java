@@ -19,11 +19,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Entities that are blocked for instances of queues. Their owners write them with their steps ({@link EnqueueCall}).
- *
- * @param storeContext the shared parts of the store
- */
+/** Reads and unparks entities that are blocked for a queue instance. Owners write them through {@link EnqueueCall}. */
 record PostgresBlocks(StoreContext storeContext) implements Blocks {
 
     @Override
@@ -70,7 +66,7 @@ record PostgresBlocks(StoreContext storeContext) implements Blocks {
 
     @Override
     public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish wish) {
-        return storeContext.sessions().<Long, RuntimeException>transaction("asking for parked entities", connection -> {
+        return storeContext.sessions().<Long, RuntimeException>transaction("unparking entities", connection -> {
             try (PreparedStatement statement = prepare(connection, "jdbc/begin-open", "queue/lock-instance")) {
                 Parameters.of(statement).add(queue).add(tenant).add(id);
                 List<Long> locked = MultiResults.of(statement).skip(1).all(row -> row.getLong(1));

@@ -31,11 +31,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Claims and acknowledgements, each in one round trip. An acknowledgement's commit waits for the disk. That of a usual claim does not: if
- * a crash of the server loses it, its items only come again.
+ * Claims and acknowledges queue items, each in one round trip. Acknowledgements commit synchronously. Bulk claims
+ * commit asynchronously: if a server crash loses one, its items are only delivered again.
  *
- * <p>Leases are renewed on a dedicated connection, opened at the first renewal, so that a running handler keeps its item while the
- * pool is exhausted. If no such connection can be opened, renewal uses the pool.
+ * <p>Leases are renewed on a dedicated connection, opened at the first renewal, so that a running handler keeps its
+ * item while the pool is exhausted. If no such connection can be opened, renewal uses the pool.
  */
 public final class PostgresClaims implements Claims {
 
@@ -51,11 +51,6 @@ public final class PostgresClaims implements Claims {
     private String stamp = "";
     private long generation;
 
-    /**
-     * Makes the access to claims.
-     *
-     * @param storeContext the shared parts of the store
-     */
     public PostgresClaims(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
@@ -77,7 +72,7 @@ public final class PostgresClaims implements Claims {
 
     @Override
     public List<Line> lines(String queue, long after, int limit) {
-        return sessions.autocommit("finding lines with items", connection -> {
+        return sessions.autocommit("finding instances with items", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "queue/find-lines");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(after).add(queue).add(limit);
@@ -194,7 +189,7 @@ public final class PostgresClaims implements Claims {
         return elsewhere.isEmpty() ? elsewhere : settleHeld(elsewhere);
     }
 
-    /** Returns those that were not in their lines. */
+    /** Acknowledges bulk-claimed items, and returns the claims that were not found in their instance queues. */
     private List<Claim> acknowledgeInLines(List<Claim> claims) {
         Map<Long, List<Claim>> lines = claims.stream().collect(Collectors.groupingBy(Claim::line));
         long[] instances = new long[lines.size()];
@@ -255,7 +250,7 @@ public final class PostgresClaims implements Claims {
     @Override
     public List<Claim> hold(List<Claim> claims, Holding how) {
         if (!how.inFlight()) {
-            return steps.run("taking items back", holding(claims, how, "jdbc/commit-durably"));
+            return steps.run("returning items to the queue", holding(claims, how, "jdbc/commit-durably"));
         }
         PipelinedTransactions.Step<List<Claim>> renewal = holding(claims, how, "queue/commit-locally");
         if (!renewals.tryOpen()) {
@@ -334,7 +329,7 @@ public final class PostgresClaims implements Claims {
 
     @Override
     public List<Depth> depths(String queue, String tenant, Optional<String> id, int limit) {
-        return sessions.autocommit("counting what waits", connection -> {
+        return sessions.autocommit("reading queue depths", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "queue/read-depths");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)

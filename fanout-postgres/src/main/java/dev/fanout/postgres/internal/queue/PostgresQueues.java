@@ -34,8 +34,8 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Instances of queues. Whoever changes them locks the queue's row first, so that changes become visible in the order of their
- * numbers, and a reader that knows all up to one number misses none.
+ * Stores queue instances. Every change locks the queue's row first, so changes become visible in the order of their
+ * numbers, and a reader that resumes from a change number misses none.
  */
 public final class PostgresQueues implements Queues {
 
@@ -43,11 +43,6 @@ public final class PostgresQueues implements Queues {
     private final Sessions sessions;
     private final Statements statements;
 
-    /**
-     * Makes the access to queues.
-     *
-     * @param storeContext the shared parts of the store
-     */
     public PostgresQueues(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
@@ -120,7 +115,9 @@ public final class PostgresQueues implements Queues {
         }
     }
 
-    /** An owner whose stream stands still would not look for instances that are to catch up. */
+    /**
+     * Notifies the partition owners. On an idle stream they would not otherwise notice instances that must catch up.
+     */
     private void tellOwners(Connection connection) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/notify-asked"))) {
             Parameters.of(statement).add(storeContext.channelNames(connection).asked());
@@ -253,7 +250,7 @@ public final class PostgresQueues implements Queues {
 
     @Override
     public long horizon(Attachment attachment, int partition) {
-        return sessions.autocommit("reading how far a queue may be", connection -> {
+        return sessions.autocommit("reading a queue's horizon", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/read-horizon"))) {
                 Parameters.of(statement)
                         .add(attachment.stream())
@@ -267,7 +264,7 @@ public final class PostgresQueues implements Queues {
     @Override
     public Map<Long, Integer> depths(Collection<Long> instances, int atMost) {
         long[] numbers = instances.stream().mapToLong(Long::longValue).toArray();
-        return sessions.autocommit("counting what waits", connection -> {
+        return sessions.autocommit("reading queue depths", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "queue/count-depths");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(numbers).add(atMost);

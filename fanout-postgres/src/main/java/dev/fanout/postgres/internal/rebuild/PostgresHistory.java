@@ -34,7 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The history as pages, each of one statement, and how far those who read it are. */
+/** Reads the event history, one page per statement, and stores the progress of rebuilds. */
 public final class PostgresHistory implements History {
 
     private final StoreContext storeContext;
@@ -43,11 +43,6 @@ public final class PostgresHistory implements History {
     private final PipelinedTransactions steps;
     private final RebuildTransitions changes;
 
-    /**
-     * Makes the history.
-     *
-     * @param storeContext the shared parts of the store
-     */
     public PostgresHistory(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
@@ -117,7 +112,7 @@ public final class PostgresHistory implements History {
 
     @Override
     public boolean isOwned(String child) {
-        return sessions.autocommit("looking for owners", connection -> {
+        return sessions.autocommit("checking for partition owners", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/is-owned"))) {
                 Parameters.of(statement).add(child);
                 try (ResultSet row = statement.executeQuery()) {
@@ -185,7 +180,7 @@ public final class PostgresHistory implements History {
 
     @Override
     public Place place(Rebuilding rebuild, int partition) {
-        return sessions.autocommit("reading the place of a rebuild", connection -> {
+        return sessions.autocommit("reading a rebuild's progress", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/read-place"))) {
                 Parameters.of(statement).add(rebuild.no()).add(partition);
                 try (ResultSet row = statement.executeQuery()) {
@@ -282,7 +277,7 @@ public final class PostgresHistory implements History {
         });
     }
 
-    /** One more was asked for than is wanted: it tells whether there is more. */
+    /** Builds a page. The query asks for one row more than the limit, to detect whether more follow. */
     private Page page(ResultSet rows, int limit) throws SQLException {
         EventRowMapper events = new EventRowMapper(storeContext.codec());
         List<LogRecord> records = new ArrayList<>();
@@ -304,7 +299,7 @@ public final class PostgresHistory implements History {
 
     @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
-        return sessions.autocommit("reading what is ahead", connection -> {
+        return sessions.autocommit("reading records ahead of the cursor", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "rebuild/read-ahead");
             Map<Long, Long> versions = new HashMap<>();
             long next = from;
@@ -327,7 +322,7 @@ public final class PostgresHistory implements History {
 
     @Override
     public Map<Long, Long> unpublished(int stream) {
-        return sessions.autocommit("reading what waits", connection -> {
+        return sessions.autocommit("reading unpublished versions", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "rebuild/read-unpublished");
             Map<Long, Long> versions = new HashMap<>();
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
@@ -344,7 +339,7 @@ public final class PostgresHistory implements History {
 
     @Override
     public Set<Integer> prunable(Set<Integer> streams, Instant before) {
-        return sessions.patiently("looking for old history", connection -> {
+        return sessions.patiently("finding prunable history", connection -> {
             Set<Integer> found = new HashSet<>();
             try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/find-prunable"))) {
                 Parameters.of(statement)
@@ -376,7 +371,7 @@ public final class PostgresHistory implements History {
 
     @Override
     public Map<Integer, Instant> pruned() {
-        return sessions.autocommit("reading what was pruned", connection -> {
+        return sessions.autocommit("reading pruned streams", connection -> {
             Map<Integer, Instant> streams = new HashMap<>();
             try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/read-pruned"));
                     ResultSet row = statement.executeQuery()) {

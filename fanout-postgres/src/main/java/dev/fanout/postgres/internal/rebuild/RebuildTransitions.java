@@ -27,15 +27,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Begins and ends what a rebuild fills: attachments that come, take the place of others, and go. Each change is one transaction that
- * waits for the disk, and locks as everybody does: stream, attachments, leases.
+ * Starts, completes and cancels rebuilds by creating, swapping and removing attachments. Each transition is one durable
+ * transaction with the usual lock order: stream, attachments, leases.
  */
 final class RebuildTransitions {
 
-    /** A copy that is further behind than this has not caught up yet, and nobody is made to wait for it. */
+    /** The maximum lag of a new generation at which a switch is attempted. */
     private static final long CLOSE = 1_000;
 
-    /** How often to look whether it has, while the child that it replaces stands still: some tenths of a second in all. */
+    /** How often to query the lag while the serving child is stopped. This takes a few tenths of a second in total. */
     private static final int LOOKS = 500;
 
     private final StoreContext storeContext;
@@ -125,7 +125,10 @@ final class RebuildTransitions {
         }
     }
 
-    /** What is to be done again comes as new. */
+    /**
+     * Links the new attachment to its predecessor. Skipped if side effects are to be repeated, so that events arrive as
+     * new.
+     */
     private void follow(Connection connection, Child child, int next) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/follow-attachment"))) {
             Parameters.of(statement)
@@ -139,11 +142,11 @@ final class RebuildTransitions {
     private static boolean isFree(Order order, Child child) {
         String refused = "child '" + order.child() + "' is not rebuilt: ";
         if (child.paused()) {
-            throw new StartRefusedException(refused + "it stands still, and nobody would fill it; resume it first");
+            throw new StartRefusedException(refused + "it is paused, so the backfill would not run; resume it first");
         }
         if (child.cancelled()) {
             throw new StartRefusedException(refused + "the rebuild " + child.rebuilding()
-                    + " that was called off is dropping its copy; start again when it is over");
+                    + " was called off and is still dropping its generation; start again when it has finished");
         }
         if (child.rebuilding() != null
                 && !child.rebuilding().equals(order.form().name())) {
@@ -163,7 +166,7 @@ final class RebuildTransitions {
         }
     }
 
-    /** Returns the highest number that a copy of the child's store ever had. */
+    /** Deletes the child's previous rebuild, and returns the highest generation that its store has had. */
     private int forget(Connection connection, String child) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/forget-rebuild"))) {
             Parameters.of(statement).add(child);
@@ -203,7 +206,7 @@ final class RebuildTransitions {
 
     boolean emptied(Lease lease, Rebuilding rebuild) {
         return sessions.<Boolean, RuntimeException>transaction(
-                "asking for the store of " + rebuild.child(), connection -> {
+                "checking the reset of " + rebuild.child(), connection -> {
                     update(connection, "jdbc/begin-open");
                     lock(connection, rebuild.child());
                     try (PreparedStatement statement =
@@ -227,54 +230,57 @@ final class RebuildTransitions {
     }
 
     /**
-     * Lets a copy take its child's place, as soon as it has come as far in every partition: readers must not go back behind the cursor. The
-     * child stands still for the last steps, since its tokens are raised first; if the copy does not make it soon, it goes on.
+     * Switches a child to the rebuilt generation once that has caught up in every partition, so that readers never see
+     * older data. Raising the tokens first stops the serving child. If the new generation does not catch up soon, the
+     * transaction rolls back and the serving child continues.
      */
     boolean serve(Lease lease, Rebuilding rebuild) {
-        if (sessions.autocommit("comparing a copy", connection -> lag(connection, rebuild)) > CLOSE) {
+        if (sessions.autocommit("reading the lag of a rebuild", connection -> lag(connection, rebuild)) > CLOSE) {
             return stay(lease);
         }
         String channel = storeContext.channelNames().released();
         String copy = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
         try {
-            return sessions.<Boolean, Behind>transaction("changing the copy of " + rebuild.child(), connection -> {
-                update(connection, "jdbc/begin-open");
-                Child serving = lock(connection, rebuild.child());
-                if (serving == null || serving.paused()) {
-                    throw new Behind();
-                }
-                update(connection, "topology/raise-tokens", rebuild.child());
-                catchUp(connection, rebuild);
-                update(connection, "topology/raise-tokens", copy);
-                update(connection, "rebuild/renew-parked", rebuild.no());
-                if (!rebuild.effects()) {
-                    follow(connection, serving, rebuild.attachment());
-                }
-                update(connection, "rebuild/keep-settings", rebuild.no());
-                update(connection, "rebuild/leave-copy", rebuild.no());
-                update(connection, "topology/remove-copy", rebuild.child());
-                try (PreparedStatement serve = connection.prepareStatement(statements.get("rebuild/serve-copy"))) {
-                    Parameters.of(serve).add(rebuild.child()).add(rebuild.no());
-                    serve.executeUpdate();
-                }
-                demand(connection, lease);
-                update(connection, "topology/notify-released", channel);
-                return true;
-            });
+            return sessions.<Boolean, Behind>transaction(
+                    "switching the generation of " + rebuild.child(), connection -> {
+                        update(connection, "jdbc/begin-open");
+                        Child serving = lock(connection, rebuild.child());
+                        if (serving == null || serving.paused()) {
+                            throw new Behind();
+                        }
+                        update(connection, "topology/raise-tokens", rebuild.child());
+                        catchUp(connection, rebuild);
+                        update(connection, "topology/raise-tokens", copy);
+                        update(connection, "rebuild/renew-parked", rebuild.no());
+                        if (!rebuild.effects()) {
+                            follow(connection, serving, rebuild.attachment());
+                        }
+                        update(connection, "rebuild/keep-settings", rebuild.no());
+                        update(connection, "rebuild/leave-copy", rebuild.no());
+                        update(connection, "topology/remove-copy", rebuild.child());
+                        try (PreparedStatement serve =
+                                connection.prepareStatement(statements.get("rebuild/serve-copy"))) {
+                            Parameters.of(serve).add(rebuild.child()).add(rebuild.no());
+                            serve.executeUpdate();
+                        }
+                        demand(connection, lease);
+                        update(connection, "topology/notify-released", channel);
+                        return true;
+                    });
         } catch (Behind behind) {
             return stay(lease);
         }
     }
 
-    /** Changes nothing; but whoever has lost the lease hears of it, and does not ask for ever. */
+    /** Only checks the lease and returns false, so that a caller that has lost the lease stops retrying. */
     private boolean stay(Lease lease) {
-        return sessions.autocommit("asking for " + lease.resource(), connection -> {
+        return sessions.autocommit("checking the lease " + lease.resource(), connection -> {
             demand(connection, lease);
             return false;
         });
     }
 
-    /** Ends a drill: nothing is delivered to its copy any more. */
+    /** Ends a drill, and stops deliveries to its generation. */
     boolean leave(Lease lease, Rebuilding rebuild) {
         String channel = storeContext.channelNames().released();
         String copy = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
@@ -314,7 +320,7 @@ final class RebuildTransitions {
         throw new Behind();
     }
 
-    /** As far as can be where a partition is not through with its history. */
+    /** Returns the new generation's lag, or {@code Long.MAX_VALUE} if a partition is still backfilling. */
     private long lag(Connection connection, Rebuilding rebuild) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/copy-lag"))) {
             Parameters.of(statement).add(rebuild.no());
@@ -358,7 +364,7 @@ final class RebuildTransitions {
         }
     }
 
-    /** Rolls back. */
+    /** Thrown to roll back a transition. */
     private static final class Behind extends Exception {
         private static final long serialVersionUID = 1L;
     }

@@ -6,7 +6,7 @@ import dev.fanout.postgres.internal.jdbc.Statements;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Writes out what a DBA runs instead of letting the library migrate. */
+/** Generates the install and upgrade scripts that a DBA runs instead of letting the library migrate. */
 public final class DdlScript {
 
     /** At most 54 characters, because PostgreSQL truncates names to 63 and the longest suffix has 9. */
@@ -16,11 +16,6 @@ public final class DdlScript {
     private final SchemaName schema;
     private final Statements statements;
 
-    /**
-     * Makes the script of a schema.
-     *
-     * @param schema the schema
-     */
     public DdlScript(SchemaName schema) {
         this.schema = schema;
         this.statements = new Statements(schema);

@@ -42,7 +42,7 @@ final class FlywayMigrator {
     }
 
     /**
-     * Tells whether Flyway's core and PostgreSQL plugins are both registered. Each jar lists its plugins in a service file
+     * Returns whether Flyway's core and PostgreSQL plugins are both registered. Each jar lists its plugins in a service file
      * of the same name, so a shaded jar that does not merge service files loses one of the lists.
      */
     static boolean hasPlugins() {

@@ -10,11 +10,11 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
- * One migration of the jar.
+ * A migration script in the jar.
  *
- * @param version the number after V in its file's name
- * @param script the file's name
- * @param checksum what Flyway keeps in its history: the CRC32 of the lines without their ends
+ * @param version the number after V in the file name
+ * @param script the file name
+ * @param checksum the checksum that Flyway records: the CRC32 of the lines without line terminators
  */
 record Migration(String version, String script, int checksum) {
 
@@ -27,7 +27,7 @@ record Migration(String version, String script, int checksum) {
     private static final Pattern FIRST_TIMELINE =
             Pattern.compile("create function \\S+\\.timeline\\(.*?\\$\\$;", Pattern.DOTALL);
 
-    /** All of them, in order. A file that is in the folder and not here fails a test. */
+    /** All migrations, in order. A test fails if a file in the folder is missing here. */
     private static final String[] SCRIPTS = {
         "V1__outbox_relay_projections.sql",
         "V2__queues.sql",
@@ -66,13 +66,13 @@ record Migration(String version, String script, int checksum) {
                 .replaceFirst(Matcher.quoteReplacement(statements.text(FOLDER + TIMELINE_FALLBACK)));
     }
 
-    /** The file's name as words, as Flyway keeps it. */
+    /** Returns the description that Flyway derives from the file name. */
     String description() {
         return script.substring(script.indexOf("__") + 2, script.length() - ".sql".length())
                 .replace('_', ' ');
     }
 
-    /** The file's place below the module's resources. */
+    /** Returns the path relative to the module's resource folder. */
     String path() {
         return FOLDER + script;
     }

@@ -12,12 +12,12 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives Flyway, which holds several at once, connections beside the pool, so that a pool of one does not wait for
- * itself. Where there are none, the pool's own, which then must have two.
+ * The data source for Flyway. Returns unpooled connections, because Flyway holds several at once and would deadlock on
+ * a pool of one. Falls back to the pool, which then needs at least two connections.
  */
 final class MigrationConnections implements DataSource {
 
-    /** A migration may wait long for another process's, and rewrite tables. */
+    /** The network timeout. A migration may rewrite tables, or wait for another process that does. */
     static final Duration ANSWER = Duration.ofMinutes(10);
 
     private final StoreContext storeContext;
@@ -34,7 +34,7 @@ final class MigrationConnections implements DataSource {
 
     @Override
     public Connection getConnection(String user, String password) throws SQLException {
-        throw new SQLFeatureNotSupportedException("connections come as the application's own user");
+        throw new SQLFeatureNotSupportedException("connections always use the application's credentials");
     }
 
     @Override
@@ -64,7 +64,7 @@ final class MigrationConnections implements DataSource {
 
     @Override
     public <T> T unwrap(Class<T> type) throws SQLException {
-        throw new SQLException("wraps nothing of type " + type.getName());
+        throw new SQLException("not a wrapper for " + type.getName());
     }
 
     @Override

@@ -53,10 +53,9 @@ final class Migrations {
     private record Done(String version, String script, int checksum, boolean success) {}
 
     /**
-     * Makes the schema that of this release.
+     * Migrates the schema to this release if necessary.
      *
-     * @param serverInfo what was found out about the server
-     * @throws StartRefusedException if it is newer, was changed, or is older and may not be migrated
+     * @throws StartRefusedException if the schema is newer, its history differs, or it is older and may not be migrated
      */
     void bringUp(ServerInfo serverInfo) {
         List<Migration> wanted = Migration.all();

@@ -12,7 +12,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Refuses a schema that would work for a while and then lose or refuse something. */
+/** Checks privileges and sequence settings at startup, because errors in either would only surface later. */
 final class SchemaChecks {
 
     private final StoreContext storeContext;
@@ -30,7 +30,7 @@ final class SchemaChecks {
     }
 
     void checkRunner(ServerInfo serverInfo) {
-        storeContext.sessions().autocommit("checking the rights of a runner", connection -> {
+        storeContext.sessions().autocommit("checking the runner role's privileges", connection -> {
             refuseIfAny(column(connection, "schema/missing-runner-rights"), serverInfo);
             return true;
         });

@@ -21,7 +21,7 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens a store: the server is fit, the schema is of this release, the declaration agrees with what is stored. */
+/** Opens a store: checks the server, migrates or validates the schema, and registers the declaration. */
 public final class StoreOpener {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreOpener.class);
@@ -33,17 +33,11 @@ public final class StoreOpener {
     private final Migrations migrations;
     private final SchemaChecks checks;
     private final LayoutRegistry layoutRegistry;
-    /** Whether the engine waits for the database, since an attempt that failed. */
+    /** Whether an earlier attempt found the database unavailable, so that the engine is now waiting for it. */
     private volatile boolean awaited;
 
     private volatile boolean told;
 
-    /**
-     * Makes the opening of a store.
-     *
-     * @param storeContext what the store's parts share
-     * @param mode what to do about the schema
-     */
     public StoreOpener(StoreContext storeContext, MigrationMode mode) {
         this.storeContext = storeContext;
         this.migrations = new Migrations(storeContext, mode);
@@ -51,12 +45,7 @@ public final class StoreOpener {
         this.layoutRegistry = new LayoutRegistry(storeContext.statements());
     }
 
-    /**
-     * Opens the store. Safe to race and to repeat.
-     *
-     * @param declaration what this process declares
-     * @return what the store holds now
-     */
+    /** Opens the store and returns the stored layout. Idempotent, and safe to call concurrently. */
     public Layout open(Declaration declaration) {
         storeContext.declare(declaration);
         try {
@@ -77,8 +66,9 @@ public final class StoreOpener {
     }
 
     /**
-     * Whether anybody is there is known soon, whatever the pool's patience: the application waits for this. A standby that is
-     * met at once is a wrong address; one that answers where nobody did before may be about to be promoted.
+     * Checks connectivity within {@link #MEET}, whatever the pool's timeout, because the application's startup waits
+     * for it. A standby on the first attempt means a wrong address. A standby after an outage may be about to be
+     * promoted.
      */
     private void meet() {
         try (Connection connection = pool.connect(storeContext.sessions()::borrow, MEET)) {
@@ -100,15 +90,14 @@ public final class StoreOpener {
         }
         if (!told) {
             told = true;
-            LOG.warn(
-                    "the server that answers now is a standby; the engine waits until it is promoted, or the primary answers");
+            LOG.warn("the server is a standby; the engine waits until it is promoted or the primary is reachable");
         }
     }
 
     /**
-     * Checks that the role may run relay and cursors.
+     * Checks that the role has the privileges to run the relay and cursors.
      *
-     * @throws dev.fanout.StartRefusedException if it may not
+     * @throws dev.fanout.StartRefusedException if a privilege is missing
      */
     public void checkMayRun() {
         checks.checkRunner(ServerInfo.read(storeContext));

@@ -20,7 +20,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The statements that attach and detach, within somebody's transaction. Locks are taken in one order by all: stream, attachment,
+ * Attaches and detaches children in the caller's transaction. All callers lock in the same order: stream, attachment,
  * leases.
  */
 public final class AttachStatements {
@@ -34,11 +34,7 @@ public final class AttachStatements {
     /** A stream whose row is locked. */
     record LockedStream(int no, Duration retention) {}
 
-    /**
-     * Attaches a child unless its name is taken, by one that is detached too.
-     *
-     * @return whether it was attached
-     */
+    /** Attaches a child unless its name is in use, even by a detached child. Returns whether it was attached. */
     boolean attach(Connection connection, Declaration.Child child) throws SQLException {
         return attach(connection, child, 0);
     }
@@ -46,7 +42,7 @@ public final class AttachStatements {
     private boolean attach(Connection connection, Declaration.Child child, int generation) throws SQLException {
         LockedStream stream = lock(connection, child.stream());
         if (stream == null) {
-            throw new StartRefusedException("child '" + child.name() + "' hangs on stream '" + child.stream()
+            throw new StartRefusedException("child '" + child.name() + "' reads from stream '" + child.stream()
                     + "', which is not stored; declare the stream");
         }
         checkTarget(connection, child);
@@ -68,10 +64,8 @@ public final class AttachStatements {
     }
 
     /**
-     * Attaches a child that is new or was detached. Which copy of its store serves is the store's, and outlives the attachment:
-     * another would be filled, and readers would go on with this one.
-     *
-     * @return whether it was attached
+     * Attaches a new or previously detached child, and returns whether it did. Keeps the previous generation: otherwise
+     * the child would write to a new generation of its store while readers still use the old one.
      */
     boolean attachAgain(Connection connection, Declaration.Child child) throws SQLException {
         OptionalInt before = forget(connection, child.name());
@@ -92,12 +86,11 @@ public final class AttachStatements {
     }
 
     /**
-     * Locks what children to be attached depend on. MUST come before they are compared with what is stored: two that attach
-     * at once would each hold what the other waits for, and neither would see the other. Any link between streams may close a
-     * cycle with any others, so one who adds a link locks all streams.
+     * Locks the streams that new children depend on. MUST precede the comparison with the stored layout: otherwise two
+     * concurrent attaches could deadlock, and neither would see the other. A new link between streams may form a cycle
+     * with any other links, so adding one locks all streams.
      *
-     * @param children those that are to be attached
-     * @param changed further streams that are to be changed
+     * @param changed other streams that the caller will change
      */
     void lock(Connection connection, Collection<Declaration.Child> children, Collection<String> changed)
             throws SQLException {
@@ -118,7 +111,7 @@ public final class AttachStatements {
         }
     }
 
-    /** Returns null where there is no such stream. */
+    /** Locks a stream. Returns null if it does not exist. */
     @Nullable
     LockedStream lock(Connection connection, String stream) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/lock-stream"))) {
@@ -131,7 +124,7 @@ public final class AttachStatements {
         }
     }
 
-    /** Returns how many cursors were made. */
+    /** Inserts the attachment, and returns the number of cursors created. */
     private int insert(Connection connection, Declaration.Child child, int generation) throws SQLException {
         try (PreparedStatement attach = connection.prepareStatement(statements.get("topology/attach-child"))) {
             Parameters.of(attach)
@@ -159,7 +152,7 @@ public final class AttachStatements {
         return detached;
     }
 
-    /** Calls the rebuild of a child off, whose stream is locked; returns whether one was under way. */
+    /** Cancels a child's rebuild, and returns whether one was running. The child's stream must be locked. */
     public boolean callOff(Connection connection, String child) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/cancel-rebuild"))) {
             Parameters.of(statement).add(child);
@@ -177,7 +170,7 @@ public final class AttachStatements {
         }
     }
 
-    /** Changes the delay of an attached child; returns whether it had another. */
+    /** Sets the delay of an attached child, and returns whether it changed. */
     boolean delay(Connection connection, String child, Duration delay) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/set-delay"))) {
             long micros = EventRowMapper.micros(delay);
@@ -194,7 +187,7 @@ public final class AttachStatements {
         return true;
     }
 
-    /** Refuses one child too many on the stream of a child. */
+    /** Throws if the child's stream has more children than the limit. */
     public void checkRoom(Connection connection, String child) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/count-siblings"))) {
             Parameters.of(statement).add(child);

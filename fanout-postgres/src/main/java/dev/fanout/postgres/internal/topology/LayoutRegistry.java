@@ -27,8 +27,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams and attachments that the database holds. What is declared and not there yet is stored; what is there
- * wins, and a process that declares it otherwise is refused.
+ * Reads and registers streams and attachments. New declarations are stored. Stored settings take precedence, and a
+ * process whose declaration conflicts with them is refused.
  */
 public final class LayoutRegistry {
 
@@ -64,7 +64,7 @@ public final class LayoutRegistry {
             return streams.stream().anyMatch(s -> s.name().equals(declared.name()));
         }
 
-        /** A child that was detached is there: to declare it is not to attach it again. */
+        /** Includes detached children, because declaring a child does not reattach it. */
         boolean hasChild(Declaration.Child declared) {
             return children.stream().anyMatch(c -> c.attachment().child().equals(declared.name()));
         }
@@ -110,9 +110,9 @@ public final class LayoutRegistry {
     }
 
     /**
-     * Stores what is new, in the connection's transaction.
+     * Stores new streams and children in the connection's transaction.
      *
-     * @throws StartRefusedException if something is stored otherwise than it is declared
+     * @throws StartRefusedException if the declaration conflicts with the stored layout
      */
     public Layout register(Connection connection, Declaration declaration) throws SQLException {
         begin(connection);
@@ -131,7 +131,7 @@ public final class LayoutRegistry {
         addChildren(connection, before, declaration);
         endRelays(connection, numbering);
         setFilters(connection, before, declaration);
-        // another process may have been first with other settings
+        // Another process may have registered different settings first.
         Stored after = read(connection);
         check(after, declaration);
         Layout layout = after.layout();
@@ -146,7 +146,10 @@ public final class LayoutRegistry {
         }
     }
 
-    /** By name, as in every process: two that add the same streams wait for each other and don't deadlock. */
+    /**
+     * Inserts streams in name order, so that concurrent processes cannot deadlock. Returns the lanes that gained a
+     * stream with tenant sequence numbers.
+     */
     private Set<Integer> addStreams(Connection connection, Stored before, Declaration declaration) throws SQLException {
         List<StreamSpec> missing = declaration.streams().stream()
                 .filter(declared -> !before.hasStream(declared))
@@ -162,7 +165,9 @@ public final class LayoutRegistry {
         return numbering;
     }
 
-    /** A relay that began before a stream of its lane numbered the events of each tenant would publish them without numbers. */
+    /**
+     * Fences the relays of these lanes, which would otherwise publish the new streams without tenant sequence numbers.
+     */
     private void endRelays(Connection connection, Set<Integer> lanes) throws SQLException {
         if (lanes.isEmpty()) {
             return;
@@ -219,7 +224,7 @@ public final class LayoutRegistry {
                 .toList();
     }
 
-    /** One that is declared replaces what is stored. */
+    /** Replaces stored retention periods with the declared ones. */
     private void setRetentions(Connection connection, List<StreamSpec> changed) throws SQLException {
         for (StreamSpec stream : changed) {
             try (PreparedStatement set = connection.prepareStatement(statements.get("topology/set-retention"))) {
@@ -245,7 +250,7 @@ public final class LayoutRegistry {
                 .toList();
     }
 
-    /** Refuses a child that is attached otherwise than it is declared. */
+    /** Throws if the declaration of a child conflicts with its stored attachment. */
     void check(Connection connection, Declaration.Child declared) throws SQLException {
         Stored stored = read(connection);
         stored.layout().checkTree(List.of(declared));
@@ -312,7 +317,7 @@ public final class LayoutRegistry {
         return "stream=" + stream + ", kind=" + kind + (target == null ? "" : ", to=" + target);
     }
 
-    /** Attachments first: the stream of each was there before it. */
+    /** Reads attachments before streams, so that the result contains the stream of every attachment. */
     private Stored read(Connection connection) throws SQLException {
         List<StoredChild> children = readChildren(connection);
         return new Stored(readStreams(connection), children);

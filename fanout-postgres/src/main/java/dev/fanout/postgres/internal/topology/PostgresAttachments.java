@@ -21,11 +21,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Children that come and go.
+ * Attaches, pauses and detaches children, and deletes the rows that they leave behind.
  *
- * <p>A child has one row at a time. It is <i>attached</i>, <i>paused</i>, or <i>detached</i>; to attach it again removes the detached
- * row and makes another, with a number that was never used: so a cursor, a gate or a parked event of before belongs to a number that
- * nobody reads any more, and what still acts under it finds its token raised and its epoch over.
+ * <p>A child has one row at a time, which is <i>attached</i>, <i>paused</i> or <i>detached</i>. Reattaching replaces
+ * the detached row with one that has a new attachment number. Old cursors, gates and parked events keep the old number
+ * and are never read again. A worker that still uses it is fenced by the raised token and the ended epoch.
  */
 public final class PostgresAttachments implements Attachments {
 
@@ -36,7 +36,7 @@ public final class PostgresAttachments implements Attachments {
             "topology/sweep-parked-entities",
             "topology/sweep-behind");
 
-    /** What goes with a stream, in the order in which it refers to each other. */
+    /** The statements that delete a stream's data, in dependency order. */
     private static final List<String> REMOVALS = List.of(
             "topology/remove-stream-records",
             "topology/remove-tenant-log",
@@ -52,11 +52,6 @@ public final class PostgresAttachments implements Attachments {
     private final AttachStatements attachStatements;
     private final SequenceRepair sequenceRepair;
 
-    /**
-     * Makes the attachments.
-     *
-     * @param storeContext the shared parts of the store
-     */
     public PostgresAttachments(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
@@ -82,7 +77,7 @@ public final class PostgresAttachments implements Attachments {
 
     @Override
     public List<Holding> holdings(Attachment attachment, long after, int limit) {
-        return sessions.autocommit("listing what a child has applied", connection -> {
+        return sessions.autocommit("listing a child's applied versions", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "topology/list-holdings");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(attachment.no()).add(after).add(limit);
@@ -101,7 +96,7 @@ public final class PostgresAttachments implements Attachments {
     @Override
     public boolean detach(String child) {
         return changing("detaching " + child, connection -> {
-            // MUST come first: a rebuild that begins meanwhile, and holds one of them, would not be seen below
+            // MUST come first: otherwise the loop below would miss a rebuild that starts concurrently.
             attachStatements.lockAllStreams(connection);
             boolean detached = attachStatements.detach(connection, child);
             for (String below : Upstream.below(child, layoutRegistry.children(connection))) {
@@ -159,7 +154,7 @@ public final class PostgresAttachments implements Attachments {
         }
     }
 
-    /** In a transaction that waits for the disk: what was attached or detached stays so. Tells the nodes if anything changed. */
+    /** Runs a change in a durable transaction, and notifies all nodes if it changed anything. */
     private boolean changing(String what, Sessions.Step<Boolean, RuntimeException> change) {
         String channel = storeContext.channelNames().released();
         return sessions.<Boolean, RuntimeException>transaction(what, connection -> {
@@ -253,22 +248,22 @@ public final class PostgresAttachments implements Attachments {
 
     @Override
     public Swept sweep(int limit) {
-        long rows = remove("sweeping attachments of before", "topology/sweep-predecessors", limit);
+        long rows = remove("sweeping previous attachments", "topology/sweep-predecessors", limit);
         for (int orphan : orphans()) {
             rows += sessions.<Long, RuntimeException>transaction(
                     "sweeping attachment " + orphan, connection -> sweep(connection, orphan, limit));
         }
         rows += remove("sweeping leases", "topology/sweep-leases", limit);
         rows += remove("sweeping tenants", "topology/sweep-tenant-log", limit);
-        rows += remove("sweeping what waits for removed instances", "topology/sweep-items", limit);
-        rows += remove("sweeping what is held of removed instances", "topology/sweep-held", limit);
-        rows += remove("sweeping what removed instances got", "topology/sweep-delivered", limit);
+        rows += remove("sweeping waiting items of removed instances", "topology/sweep-items", limit);
+        rows += remove("sweeping held items of removed instances", "topology/sweep-held", limit);
+        rows += remove("sweeping delivery records of removed instances", "topology/sweep-delivered", limit);
         rows += remove("sweeping removed instances", "topology/sweep-instances", limit);
         return new Swept(rows, remove("sweeping records", "topology/sweep-log", limit));
     }
 
     private List<Integer> orphans() {
-        return sessions.autocommit("looking for orphans", connection -> {
+        return sessions.autocommit("finding orphaned attachments", connection -> {
             List<Integer> found = new ArrayList<>();
             String sql = statements.chain("jdbc/plan-by-index", "topology/find-orphans");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
