@@ -35,16 +35,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits for a child to apply an event: told at once when the child runs in this process, and by its owner when it runs elsewhere
- * ({@link RemoteWaits}). Between two looks at the store it does nothing, unless nobody can tell it: then it looks ever more slowly. It asks
- * on the platform's threads, one question at a time: a store that is silent, or a pool that the caller itself has emptied, does not
- * make anyone wait longer than it said.
+ * Waits for a child to apply an event. A local child signals the waiter directly; a remote child's owner notifies it
+ * ({@link RemoteWaits}). The waiter is idle between queries, and polls with backoff only if it cannot be notified.
+ * <p>Queries run on platform threads, one at a time, so that an unresponsive store, or a pool that the caller has
+ * exhausted, cannot extend the wait beyond its timeout.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public final class AppliedAwaiter<T> {
 
-    /** So that a wait of no length is a question, and gets its answer. */
+    /** Extra time for the first query, so that a zero timeout still gets a result. */
     private static final long FIRST_LOOK = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final long FIRST_PAUSE = TimeUnit.MILLISECONDS.toNanos(5);
@@ -60,25 +60,15 @@ public final class AppliedAwaiter<T> {
         this.platform = engine.store().platform();
     }
 
-    /**
-     * Waits for one child.
-     *
-     * @param child a declared child
-     * @param appended what was appended
-     * @param timeout how long at the most; an interrupt ends it early, as a time-out with the thread's flag set
-     * @return what became of it
-     */
+    /** Waits for one declared child. An interrupt ends the wait as a timeout, with the thread's interrupt flag set. */
     public Applied applied(String child, Appended appended, Duration timeout) {
         engine.checkNotClosed();
         return new Look(declared(child), appended).until(end(timeout));
     }
 
     /**
-     * Waits for all declared children: they work at the same time, so that one after another is asked.
-     *
-     * @param appended what was appended
-     * @param timeout how long at the most, for all together
-     * @return what became of it, by child
+     * Waits for all declared children under one timeout. They work concurrently, so waiting for each in turn costs
+     * nothing.
      */
     public Map<String, Applied> applied(Appended appended, Duration timeout) {
         engine.checkNotClosed();
@@ -89,11 +79,9 @@ public final class AppliedAwaiter<T> {
     }
 
     /**
-     * Looks up a child.
+     * Returns a child's declaration.
      *
-     * @param child its name
-     * @return its declaration
-     * @throws IllegalArgumentException if it is not declared
+     * @throws IllegalArgumentException if the child is not declared
      */
     public ChildSpec<T> declared(String child) {
         return engine.childRegistry()
@@ -113,7 +101,7 @@ public final class AppliedAwaiter<T> {
         return Math.max(0, end - platform.nanoTime());
     }
 
-    /** A store that can't be reached says neither yes nor no, and may be back in time. */
+    /** Treats an unreachable store as no result yet, since it may recover before the timeout. */
     private static Optional<Applied> found(CompletableFuture<Optional<Applied>> answer) {
         try {
             return answer.getNow(Optional.empty());
@@ -128,11 +116,11 @@ public final class AppliedAwaiter<T> {
         }
     }
 
-    /** One question to the store, asked whenever there is reason to. */
+    /** One caller's wait for one child. Queries the store whenever the result may have changed. */
     private final class Look implements Supplier<Optional<Applied>> {
         private final ChildSpec<T> child;
 
-        /** Narrowed down to the event that is waited for, once that is known. */
+        /** Narrowed to the awaited event once that is known. */
         private volatile Appended appended;
 
         private @Nullable AppliedProbe appliedProbe;
@@ -145,7 +133,7 @@ public final class AppliedAwaiter<T> {
             this.appended = appended;
         }
 
-        /** Each round begins to wait before it looks: what comes behind the look ends the wait. */
+        /** Registers the wait before each query, so that an event applied after the query still ends the wait. */
         Applied until(long end) {
             long patience = end + FIRST_LOOK;
             while (true) {
@@ -194,8 +182,7 @@ public final class AppliedAwaiter<T> {
 
         @Override
         public Optional<Applied> get() {
-            // MUST be before anything that can fail: who can't ask would go on at once, again and again, for as long as
-            // that lasts
+            // MUST precede anything that can fail, or a waiter whose queries fail would spin without a pause.
             isTold = false;
             return engine.layout().flatMap(this::ask);
         }
@@ -223,7 +210,9 @@ public final class AppliedAwaiter<T> {
             return answer;
         }
 
-        /** Where the way ends early, it may go on by a child that only other processes know and that is detached just now. */
+        /**
+         * A path that ends early may continue through a currently detached child that only other processes declare.
+         */
         private boolean mayCome(DeliveryPath deliveryPath, Layout layout) {
             return appended.streams().contains(deliveryPath.root())
                     || beyond(deliveryPath, layout).anyMatch(appended.streams()::contains);
@@ -250,7 +239,10 @@ public final class AppliedAwaiter<T> {
                             appended.version()));
         }
 
-        /** Returns whether somebody will tell: this process itself, or an owner that has been called. */
+        /**
+         * Returns whether a notification will come, from this process or from a remote owner that has been sent a
+         * request.
+         */
         private boolean callsOwner(Awaited awaited) {
             boolean isHere = notificationRouter.runs(awaited.child(), awaited.partition());
             boolean hears = isHere || notificationRouter.listen();

@@ -24,12 +24,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends an event for each row of a table, some hundred in a transaction.
+ * Appends one event per row of a table, 500 rows per transaction.
+ * <p>The progress is an internal entity that is appended to in the same transactions, so it always matches the imported
+ * events. Concurrent imports of the same name take turns, because each expects the version that it last saw.
  *
- * <p>How far it is, is an entity of the library's own, appended to in the same transactions: the rows' events are there if and only if
- * it says so. Two processes that import the same at once take turns, since each expects the version that it has seen.
- *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public final class BaselineImport<T> {
 
@@ -43,9 +42,9 @@ public final class BaselineImport<T> {
     private final Platform platform;
 
     /**
-     * How far it is.
+     * The stored progress.
      *
-     * @param version of the entity that says so
+     * @param version the version of the progress entity
      */
     private record Place(long version, @Nullable String after, long done, long total, long nanos, boolean over) {
 
@@ -64,12 +63,9 @@ public final class BaselineImport<T> {
     }
 
     /**
-     * Makes an import.
+     * Creates an import.
      *
-     * @param engine the engine
-     * @param name what it is remembered by
-     * @param rows the table
-     * @param append appends a batch
+     * @param name the key under which progress is stored
      */
     public BaselineImport(Engine<T> engine, String name, Baseline<T> rows, BiConsumer<T, List<Append>> append) {
         this.engine = engine;
@@ -80,11 +76,10 @@ public final class BaselineImport<T> {
     }
 
     /**
-     * Imports what is left.
+     * Imports the remaining rows and returns the final progress.
      *
-     * @param watcher is told after each transaction
-     * @return how far it is at the end
-     * @throws Exception what reading the rows threw
+     * @param watcher called after each transaction
+     * @throws Exception if reading the rows fails
      */
     public Progress run(Consumer<? super Progress> watcher) throws Exception {
         Appends<T> appends = engine.requireOpen().appends();
@@ -121,7 +116,7 @@ public final class BaselineImport<T> {
         if (!some.isEmpty() && Objects.equals(after, from.after())) {
             throw new IllegalStateException(
                     "baseline " + name.id() + ": the rows after key '" + FanoutException.oneLine(after)
-                            + "' end with that key again, and so would never end: return those behind it");
+                            + "' end with that key again, and so would never end: return only rows after that key");
         }
         Place to = new Place(
                 from.version() + 1,
@@ -148,7 +143,7 @@ public final class BaselineImport<T> {
                             row,
                             () -> said + "a null among its rows, "
                                     + (key == null ? "the first of all" : "behind the one with key '" + key + "'")
-                                    + "; leave out what is not to be imported")
+                                    + "; omit rows that should not be imported")
                     .key();
         }
         return some;

@@ -30,9 +30,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The children of one engine, as the store has them.
+ * Implements {@link Children} on an engine's store.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public final class DefaultChildren<T> implements Children<T> {
 
@@ -40,11 +40,6 @@ public final class DefaultChildren<T> implements Children<T> {
 
     private final Engine<T> engine;
 
-    /**
-     * Makes the children of an engine.
-     *
-     * @param engine the engine
-     */
     public DefaultChildren(Engine<T> engine) {
         this.engine = engine;
     }
@@ -208,8 +203,8 @@ public final class DefaultChildren<T> implements Children<T> {
     private void declared(String child) {
         Attachment known = stored(child).attachment();
         if (known.isCopy()) {
-            throw new IllegalArgumentException("'" + child + "' is a copy that a rebuild of child '" + known.declared()
-                    + "' fills, and comes and goes with that: cancel the rebuild, or name the child");
+            throw new IllegalArgumentException("'" + child + "' is a generation that a rebuild of child '"
+                    + known.declared() + "' backfills and manages: cancel the rebuild, or name the child");
         }
     }
 
@@ -220,7 +215,7 @@ public final class DefaultChildren<T> implements Children<T> {
     private Stored storedAttached(String child) {
         Stored stored = stored(child);
         if (stored.state() == Attachments.State.DETACHED) {
-            throw unknown(child, attachments().all(), "attached: what it had set aside went when it was detached");
+            throw unknown(child, attachments().all(), "attached: its parked events were removed when it was detached");
         }
         return stored;
     }

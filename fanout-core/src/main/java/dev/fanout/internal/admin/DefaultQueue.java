@@ -32,7 +32,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** A queue as the store has it. */
+/** Implements {@link Queue} on an engine's store. */
 public final class DefaultQueue implements Queue {
 
     private static final SafeLogger LOG = SafeLogger.of(DefaultQueue.class);
@@ -42,12 +42,6 @@ public final class DefaultQueue implements Queue {
     private final Engine<?> engine;
     private volatile boolean known;
 
-    /**
-     * Makes a queue.
-     *
-     * @param name its name
-     * @param engine the engine whose store has it
-     */
     public DefaultQueue(String name, Engine<?> engine) {
         this.name = name;
         this.engine = engine;
@@ -169,7 +163,7 @@ public final class DefaultQueue implements Queue {
         return most;
     }
 
-    /** Nothing found may mean a wrong name. Looked up until the name was right once. */
+    /** Verifies the queue's name after an empty result, until the name has been confirmed once. */
     private void checkKnown(List<?> found) {
         if (!known && found.isEmpty()) {
             requireKnown();
@@ -208,8 +202,7 @@ public final class DefaultQueue implements Queue {
             itemClaimer();
             checkKnown(List.of());
         } catch (StoreUnavailableException down) {
-            // the consumer waits, as the engine does, and the host goes on; whether the name is right is not asked
-            // again
+            // Like the engine, the consumer waits without blocking the application. The name is not verified later.
             LOG.info("queue={} the database can't be reached; the consumer begins when it can", name);
         }
         return engine.consumers()
@@ -241,7 +234,7 @@ public final class DefaultQueue implements Queue {
         return depths;
     }
 
-    /** Refuses what no instance can be registered as. */
+    /** Validates a tenant and an instance id. */
     private static InstanceSpec named(String tenant, String instance) {
         return InstanceSpec.of(EntityRef.checkTenant(tenant), Objects.requireNonNull(instance, "instance"));
     }
@@ -262,7 +255,7 @@ public final class DefaultQueue implements Queue {
         return engine.requireOpen().queues();
     }
 
-    /** Nothing found may mean a wrong name. */
+    /** Throws if no such queue exists. An empty result may mean a wrong name. */
     private void requireKnown() {
         if (queuesWith(any -> true).noneMatch(name::equals)) {
             throw unknown();
@@ -278,7 +271,7 @@ public final class DefaultQueue implements Queue {
         return queuesWith(state -> state != Attachments.State.DETACHED).toList();
     }
 
-    /** Also of one that is detached there may be items to work off. */
+    /** A detached queue may still have items to consume. */
     private Stream<String> queuesWith(Predicate<Attachments.State> state) {
         Store<?> store = engine.requireOpen();
         return store.attachments().all().stream()

@@ -42,9 +42,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * The rebuilds of one engine's children, as the store has them.
+ * Implements {@link Rebuilds} on an engine's store.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public final class DefaultRebuilds<T> implements Rebuilds<T> {
 
@@ -54,10 +54,9 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     private final BiConsumer<T, List<Append>> append;
 
     /**
-     * Makes the rebuilds of an engine.
+     * Creates the rebuild operations.
      *
-     * @param engine the engine
-     * @param append appends a batch, as the application does
+     * @param append appends a batch by the same path as the application
      */
     public DefaultRebuilds(Engine<T> engine, BiConsumer<T, List<Append>> append) {
         this.engine = engine;
@@ -81,16 +80,16 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         boolean effects = how.contains(Option.SIDE_EFFECTS);
         Form form = how.contains(Option.DRILL) ? Form.DRILL : how.contains(Option.BESIDE) ? Form.BESIDE : Form.IN_PLACE;
         check(spec, form);
-        // MUST NOT be what was seen last: another process may have attached it as something else since
+        // MUST NOT use the cached layout: another process may have reattached the child differently.
         Layout layout = store.leases().survey().layout();
         boolean empties =
                 form == Form.IN_PLACE && saysHowToEmpty(serving(spec, layout), spec.transactional() == null ? 0 : 1);
         if (form == Form.IN_PLACE && !effects && !empties) {
             throw refused(
                     spec,
-                    "its projection does not say how its store is emptied, as one whose effects can't be taken back doesn't:"
-                            + " override reset(), also in what open(..) of Generations returns, or say SIDE_EFFECTS to have all"
-                            + " of them again");
+                    "its projection does not implement reset(), which is usual if its effects can't be undone:"
+                            + " override reset(), also in what open(..) of Generations returns, or pass SIDE_EFFECTS to repeat"
+                            + " all effects");
         }
         DeliveryPath deliveryPath = DeliveryPath.whole(spec, engine.engineConfig(), engine.childRegistry(), layout);
         Instant pruned = layout.stream(deliveryPath.root())
@@ -99,7 +98,8 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         if (pruned != null && !how.contains(Option.INCOMPLETE)) {
             throw refused(
                     spec,
-                    "events before " + pruned + " were pruned from its history; say INCOMPLETE to do without them");
+                    "events before " + pruned
+                            + " were pruned from its history; pass INCOMPLETE to rebuild without them");
         }
         boolean hadOthers = layout.attachment(child)
                 .filter(attached ->
@@ -108,8 +108,8 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         if (hadOthers && !how.contains(Option.INCOMPLETE)) {
             throw refused(
                     spec,
-                    "it also got events of another stream, by a child that is detached, and would get none of these; say INCOMPLETE"
-                            + " to do without them");
+                    "it also got events of another stream, through a child that is detached, and would get none of these; pass"
+                            + " INCOMPLETE to rebuild without them");
         }
         store.history().begin(new History.Order(child, form, empties, effects, Declarations.epoch(store.platform())));
         engine.changed();
@@ -131,20 +131,20 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         if (child.kind() == Kind.QUEUE) {
             throw refused(
                     child,
-                    "what its instances have worked off is not to be worked off again: register an instance that starts at the"
+                    "its instances must not process completed items again: register an instance that starts at the"
                             + " beginning");
         }
         if (form == Form.BESIDE && ProjectionCapabilities.generations(child) == null) {
             throw refused(
                     child,
-                    "its projection keeps one copy of its store: let it implement Generations, or rebuild it in place");
+                    "its projection has only one generation: let it implement Generations, or rebuild it in place");
         }
         if (form == Form.DRILL && !(ProjectionCapabilities.generations(child) instanceof Inspectable)) {
-            throw refused(child, "nobody can tell what its copies hold: let its projection implement Inspectable");
+            throw refused(child, "its generations can't be compared: let its projection implement Inspectable");
         }
     }
 
-    /** What the child fills now: after a rebuild beside, that is no longer the projection that it is declared with. */
+    /** Returns the serving projection. After a rebuild beside, this differs from the declared one. */
     private static Object serving(ChildSpec<?> child, Layout layout) {
         Object declared = Objects.requireNonNull(ProjectionGeneration.projectionOf(child));
         int generation = layout.attachment(child.name())
@@ -158,13 +158,13 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
             return copies.open(generation);
         } catch (Exception failure) {
             throw new StartRefusedException(
-                    "child '" + child.name() + "' is not rebuilt: its copy " + generation + " can't be opened: "
+                    "child '" + child.name() + "' is not rebuilt: its generation " + generation + " can't be opened: "
                             + failure,
                     failure);
         }
     }
 
-    /** The default says it by an exception, which would come when the child has been stopped. */
+    /** Checks in advance, because the default {@code reset} would throw only after the child has been stopped. */
     private static boolean saysHowToEmpty(Object projection, int parameters) {
         if (projection instanceof ProjectionAdapter adapter) {
             return adapter.canReset();
@@ -205,7 +205,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         return now;
     }
 
-    /** A database that is away for a while is no reason to stop waiting. */
+    /** Keeps waiting through a database outage. */
     private Optional<Rebuild> later(String child, Optional<Rebuild> last) {
         try {
             return engine.requireOpen().history().latest(child);

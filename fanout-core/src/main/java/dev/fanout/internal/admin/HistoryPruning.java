@@ -29,22 +29,15 @@ public final class HistoryPruning {
 
     private final Engine<?> engine;
 
-    /**
-     * Makes one.
-     *
-     * @param engine the engine
-     */
     public HistoryPruning(Engine<?> engine) {
         this.engine = engine;
     }
 
     /**
-     * Prunes.
+     * Removes events older than a given age, and returns their number.
      *
-     * @param olderThan how old an event must be
-     * @param forced whether to do it although children need it
-     * @return how many events were removed
-     * @throws HistoryNeededException if they do
+     * @param forced whether to prune even if children need the events
+     * @throws HistoryNeededException if children need the events and {@code forced} is false
      */
     public long run(Duration olderThan, boolean forced) {
         History history = engine.requireOpen().history();
@@ -64,7 +57,7 @@ public final class HistoryPruning {
             LOG.info("pruned history before={} events={}", before, removed);
         } else {
             LOG.warn(
-                    "pruned history before={} events={} by force: children={} can't be rebuilt from what was before",
+                    "pruned history before={} events={} by force: children={} can't be rebuilt from earlier events",
                     before,
                     removed,
                     needing);
@@ -72,7 +65,7 @@ public final class HistoryPruning {
         return removed;
     }
 
-    /** A queue is never made again from the history, and what waits in it is kept. */
+    /** Excludes queues: they are never rebuilt from the history, and pruning keeps their pending items. */
     private Set<String> needing(History history, Instant before) {
         Layout layout = engine.store().leases().survey().layout();
         List<Attachments.Stored> all = engine.store().attachments().all();

@@ -25,20 +25,22 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Compares a derived store with what its child has applied, a bounded part at a time: first by the gates, which know what reached the
- * child through streams and filters, then by what the store itself lists, for what no gate would lead to.
- *
- * <p>What the child was never given has no gate, and would only be missed by reading all of the history: that is what a rebuild does. So
- * whether there may be such events is part of the answer.
- *
- * <p>Deliveries go on meanwhile. MUST read a gate before it asks the store: the effect comes before the gate, so that a store which
- * is well holds at least that version. What seems to differ is looked at again, and left alone where its gate has moved.
+ * Compares a derived store with what its child has applied, 1,000 entities at a time. The first phase scans the gates,
+ * which record what reached the child through streams and filters. The second scans the derived store's own listing, to
+ * find entities without a gate.
+ * <p>Events that the child never received have no gate. Only a rebuild, which reads the whole history, finds those, so
+ * the result states whether any may exist.
+ * <p>Deliveries continue meanwhile. MUST read a gate before querying the derived store: the effect precedes the gate,
+ * so a correct store holds at least that version. An apparent mismatch is dropped if its gate has moved since.
  */
 final class ProjectionVerifier {
 
     private static final int PART = 1_000;
 
-    /** Where the second half begins. Numbers are places of the first, entities of the second. */
+    /**
+     * Marks the start of the second phase. A position is an entity number in the first phase, and an entity in the
+     * second.
+     */
     private static final String LISTED = "/";
 
     private final Store<?> store;
@@ -53,7 +55,7 @@ final class ProjectionVerifier {
         this.inventory = inventory;
     }
 
-    /** Compares the next part. */
+    /** Compares the next page. */
     Verified from(String place) throws Exception {
         if (place.contains(LISTED)) {
             return listed(place);
@@ -70,7 +72,7 @@ final class ProjectionVerifier {
         List<EntityRef> there = inventory.list(after, PART);
         if (after != null && there.contains(after)) {
             throw new IllegalStateException("Inventory.list(after, limit) lists " + after
-                    + " again, which it was to list what comes after: the comparison would never end");
+                    + " again, but must list only the entities after it: the comparison would never end");
         }
         Optional<String> next = there.isEmpty() ? Optional.empty() : Optional.of(place(there.get(there.size() - 1)));
         return new Verified(there.size(), excess(there), next, needsRebuild());
@@ -112,10 +114,10 @@ final class ProjectionVerifier {
 
     private static IllegalArgumentException noPlace(String place) {
         return new IllegalArgumentException(
-                "'" + FanoutException.oneLine(place) + "' is no place of a comparison: use Verified.next()");
+                "'" + FanoutException.oneLine(place) + "' is not a verification position: use Verified.next()");
     }
 
-    /** Compares some entities. */
+    /** Compares a sample of entities. */
     Verified of(List<EntityRef> sample) throws Exception {
         List<Holding> applied = new ArrayList<>();
         Set<EntityRef> unknown = new HashSet<>();
@@ -147,14 +149,14 @@ final class ProjectionVerifier {
         return mismatches;
     }
 
-    /** Nobody's query need bear an empty list. */
+    /** Never passes an empty list to the user's query. */
     private Map<EntityRef, Long> held(Collection<EntityRef> entities) throws Exception {
         return entities.isEmpty()
                 ? Map.of()
                 : Objects.requireNonNull(inventory.held(entities), "Inventory.held(..) returned null");
     }
 
-    /** A store may forget what was deleted. */
+    /** A derived store may drop deleted entities. */
     private static Optional<Kind> missing(Holding applied) {
         return applied.deleted() ? Optional.empty() : Optional.of(Kind.MISSING);
     }
@@ -163,7 +165,7 @@ final class ProjectionVerifier {
         if (held < applied.version()) {
             return Optional.of(Kind.STALE);
         }
-        // what is being applied just now is in the store before it is in the gate, and in the primary before both
+        // An in-flight event reaches the primary first, then the derived store, then the gate.
         boolean isAhead = held > applied.version() && held > version(applied.entity());
         return isAhead ? Optional.of(Kind.AHEAD) : Optional.empty();
     }
@@ -178,7 +180,7 @@ final class ProjectionVerifier {
         return mismatches;
     }
 
-    /** What stands in the way of an older version goes first, since the store would refuse it. */
+    /** Removes an excess or newer entry first, because the derived store would reject an older version. */
     void repair(Mismatch mismatch) throws Exception {
         EntityRef entity = mismatch.entity();
         if (mismatch.kind() == Kind.EXCESS || mismatch.kind() == Kind.AHEAD) {

@@ -13,7 +13,7 @@ import java.util.List;
 /**
  * Deletes a stream, batch by batch, on the caller's thread.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public final class StreamDeletion<T> {
 
@@ -21,11 +21,6 @@ public final class StreamDeletion<T> {
 
     private final Engine<T> engine;
 
-    /**
-     * Makes one.
-     *
-     * @param engine the engine
-     */
     public StreamDeletion(Engine<T> engine) {
         this.engine = engine;
     }
@@ -33,8 +28,7 @@ public final class StreamDeletion<T> {
     /**
      * Deletes a stream.
      *
-     * @param stream its name
-     * @throws DeletionRefusedException if it can't be
+     * @throws DeletionRefusedException if the stream is unknown, declared here or still in use
      */
     public void delete(String stream) {
         Attachments attachments = engine.requireOpen().attachments();
@@ -58,7 +52,7 @@ public final class StreamDeletion<T> {
         if (declared) {
             throw new DeletionRefusedException(
                     stream,
-                    "this process declares it, so that its appends may still go there; take it out of the declarations of"
+                    "this process declares it, so that its appends may still go there; remove it from the declarations of"
                             + " every process first");
         }
     }
@@ -72,13 +66,13 @@ public final class StreamDeletion<T> {
         }
         if (answer instanceof Deletion.HasStreams has) {
             throw new DeletionRefusedException(
-                    stream, "other streams hang on it, by its children " + has.children() + "; delete those first");
+                    stream, "it feeds other streams through its children " + has.children() + "; delete those first");
         }
         if (answer instanceof Deletion.Awaited awaited) {
             throw new DeletionRefusedException(
                     stream,
                     awaited.events()
-                            + " events wait in the outbox to be published to it; stop whoever appends, and let a"
+                            + " events wait in the outbox to be published to it; stop the processes that append, and let a"
                             + " running engine publish them");
         }
     }

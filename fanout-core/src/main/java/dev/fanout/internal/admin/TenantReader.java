@@ -15,23 +15,16 @@ public final class TenantReader {
 
     private final Engine<?> engine;
 
-    /**
-     * Makes the reader.
-     *
-     * @param engine the engine
-     */
     public TenantReader(Engine<?> engine) {
         this.engine = engine;
     }
 
     /**
-     * Reads a page.
+     * Reads the next page of a tenant's events.
      *
-     * @param stream the stream's name
-     * @param tenant whose events
-     * @param after the number of the last event that is known
-     * @return the next events
-     * @throws IllegalArgumentException if the stream has no such numbers, or the number is negative
+     * @param after the sequence number of the last event already read
+     * @throws IllegalArgumentException if the stream is unknown or not partitioned by tenant, or {@code after} is
+     *     negative
      */
     public List<Event> read(String stream, String tenant, long after) {
         if (after < 0) {

@@ -16,9 +16,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What has become of an append for one child, as the store knows it. A filter leaves no trace there of what it kept out, so the
- * event itself is read, once, and shown to the filters on its way: this process knows them, whoever runs the child. Of several events, the last that
- * passes is the one to wait for.
+ * Queries the store for the outcome of an append in one child.
+ * <p>A filter leaves no record of the events that it rejects. The probe therefore reads the event once and evaluates
+ * the filters on the delivery path locally, wherever the child runs. If the append has several events, the last one
+ * that passes is awaited.
  */
 public final class AppliedProbe {
 
@@ -40,12 +41,12 @@ public final class AppliedProbe {
         this.passes = deliveryPath.filters().isEmpty();
     }
 
-    /** The event that is waited for, as far as is known. */
+    /** Returns the awaited event, as far as it is known. */
     public Appended.Id awaited() {
         return awaited;
     }
 
-    /** Asks; empty if nothing is known yet. */
+    /** Returns the outcome, or empty if there is none yet. */
     public Optional<Applied> ask(Layout layout) {
         Optional<Gate> gate = gate(deliveryPath.links().get(0), layout);
         if (!hasReached(gate) && (gate.map(Gate::parked).orElse(false) || isParkedOnTheWay(layout))) {
@@ -68,7 +69,7 @@ public final class AppliedProbe {
         return gate.isPresent() && gate.get().version() >= awaited.version();
     }
 
-    /** What this node saw last may be over. */
+    /** Checks the store, because the rebuild in the cached layout may have ended. */
     private boolean isFilling(Layout.Rebuilding rebuild) {
         return store.history()
                 .rebuild(rebuild)
@@ -80,7 +81,10 @@ public final class AppliedProbe {
         return layout.attachment(link.child()).map(attachment -> store.cursors().gate(attachment, entity));
     }
 
-    /** A version that was rolled back is given to the next event, which may be anybody's. What history has forgotten was there. */
+    /**
+     * A rolled-back version is reused by the next event, so compare ids. An event pruned from the history counts as
+     * present.
+     */
     private boolean isThere() {
         return store.log()
                 .event(entity, awaited.version())
@@ -93,7 +97,7 @@ public final class AppliedProbe {
         if (passes) {
             return false;
         }
-        // not there yet if the caller's transaction has not committed
+        // Absent until the caller's transaction commits.
         Optional<Event> event = store.log().event(entity, awaited.version());
         if (event.isEmpty()) {
             return false;
@@ -108,7 +112,7 @@ public final class AppliedProbe {
         return !passes;
     }
 
-    /** Where a filter fails, its cursor decides. */
+    /** If a filter throws, the event counts as passing and the cursor decides. */
     private boolean passes(Event event) {
         try (CallWatchdog callWatchdog = CallWatchdog.unreported(store.platform(), timeout)) {
             for (ChildFilter filter : deliveryPath.filters()) {
@@ -122,7 +126,7 @@ public final class AppliedProbe {
         }
     }
 
-    /** Only a filter can fail there. */
+    /** Upstream children run no user code except filters, so only those with a filter can park an event. */
     private boolean isParkedOnTheWay(Layout layout) {
         return deliveryPath.links().stream()
                 .skip(1)

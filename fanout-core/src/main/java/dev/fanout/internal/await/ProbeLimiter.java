@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the store for those who wait, a few at a time: where it is silent, or its pool gives no connection, every question holds a
- * thread for as long as that lasts, and those who asked have gone long since. Safe for use by many threads.
+ * Runs at most 16 store queries at once for waiting callers. While the store is unresponsive or the pool is exhausted,
+ * each query holds a thread, long after its caller has timed out. Thread-safe.
  */
 public final class ProbeLimiter {
 
@@ -23,21 +23,12 @@ public final class ProbeLimiter {
     private final Deque<Asked<?>> waiting = new ArrayDeque<>();
     private int asking;
 
-    /**
-     * Makes an empty queue of questions.
-     *
-     * @param platform whose threads ask
-     */
     public ProbeLimiter(Platform platform) {
         this.platform = platform;
     }
 
     /**
-     * Asks, or waits for its turn.
-     *
-     * @param <R> what is answered
-     * @param question asks the store
-     * @return its answer, or what it threw. Whoever is content without it cancels it
+     * Runs a query, or queues it if the limit is reached. A caller that no longer needs the result cancels the future.
      */
     public <R> CompletableFuture<R> ask(Supplier<R> question) {
         Asked<R> asked = new Asked<>(question, new CompletableFuture<>());
@@ -45,7 +36,7 @@ public final class ProbeLimiter {
             try {
                 platform.execute(this::work);
             } catch (RejectedExecutionException | OutOfMemoryError refused) {
-                // shut down, or out of threads
+                // The platform is shut down or out of threads.
                 giveUp(asked).forEach(one -> one.answer().completeExceptionally(refused));
             }
         }
@@ -61,7 +52,7 @@ public final class ProbeLimiter {
         return true;
     }
 
-    /** Returns those that nobody is there to ask any more. */
+    /** Returns the queries that no thread is left to run. */
     private synchronized List<Asked<?>> giveUp(Asked<?> question) {
         waiting.remove(question);
         asking--;

@@ -13,24 +13,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Waits across processes. Who waits for a child that runs elsewhere calls; its owner answers at once, and again when the child has
- * applied what is waited for. An answer carries no truth, only that a look at the store is worth while. So nothing is said while
- * nobody waits, however many steps a cursor makes.
- *
- * <p><b>Why no wake is missed.</b> The owner watches first and answers the call then; who waits looks again after each answer. A
- * step that was committed before the watch began is seen by the look that the first answer brings; one that is committed later
- * finds the watch, and brings another. {@code docs/models/await.py} walks all interleavings, and finds who waits in vain when the
- * owner answers before it watches, does not answer the call, or looks for watches before it commits.
- *
- * <p><b>What is left to time.</b> Calls and answers get lost with connections, and owners change. So a call is repeated every
- * {@link #REPEATED}, with a look before it, and a watch that is not called for any more ends after {@link #KEPT}.
+ * Implements waiting across processes. A waiter sends a request for a child that runs elsewhere. The owner responds
+ * immediately, and again when the child has applied the awaited event. A response only prompts the waiter to query the
+ * store. Without waiters, checkpoints cause no messages.
+ * <p><b>No wake-up is missed.</b> The owner registers a watch before it responds, and the waiter queries after each
+ * response. The query after the first response sees any checkpoint committed before the watch began; a later checkpoint
+ * finds the watch and triggers another response. {@code docs/models/await.py} checks all interleavings. It finds a
+ * missed wake-up if the owner responds before it watches, omits the first response, or checks for watches before it
+ * commits.
+ * <p><b>Timeouts cover the rest.</b> Messages are lost with connections, and owners change. The waiter therefore
+ * queries and repeats its request every {@link #REPEATED}, and a watch without a new request expires after {@link
+ * #KEPT}.
  */
 public final class RemoteWaits {
 
-    /** How often who still waits calls again. */
+    /** How often a waiter repeats its request. */
     public static final Duration REPEATED = Duration.ofSeconds(1);
 
-    /** Longer than two calls are apart, on a machine that has other things to do. */
+    /** Longer than the gap between two requests, even on a loaded machine. */
     static final Duration KEPT = REPEATED.multipliedBy(3);
 
     private final WaiterRegistry waiterRegistry;
@@ -40,39 +40,24 @@ public final class RemoteWaits {
 
     private record Watch(Wait begun, Platform.Timer end) {}
 
-    /**
-     * Makes the calls of a process.
-     *
-     * @param waiterRegistry who waits here, and for whom this process watches
-     * @param wakes what carries calls and answers
-     * @param platform runs what may block
-     */
     public RemoteWaits(WaiterRegistry waiterRegistry, Wakes wakes, Platform platform) {
         this.waiterRegistry = waiterRegistry;
         this.wakes = wakes;
         this.platform = platform;
     }
 
-    /**
-     * Calls the owner of what is waited for here.
-     *
-     * @param awaited what is waited for
-     */
+    /** Sends a request to the owner of the awaited partition. */
     public void call(Awaited awaited) {
         aside(() -> wakes.call(awaited));
     }
 
-    /**
-     * Watches for somebody who called, as the owner of the child's partition.
-     *
-     * @param awaited what is waited for
-     */
+    /** Registers a watch for a remote waiter. Called on the partition's owner. */
     public synchronized void watch(Awaited awaited) {
         end(awaited);
         Wait begun = waiterRegistry.begin(awaited);
         CompletableFuture<Void> unused = begun.done().thenRun(() -> answer(awaited));
         watches.put(awaited, new Watch(begun, platform.schedule(KEPT, () -> end(awaited))));
-        // MUST come after the watch has begun: what was applied before is found by the look that this brings
+        // MUST follow registering the watch: the query that this triggers finds events applied earlier.
         answer(awaited);
     }
 
@@ -88,12 +73,12 @@ public final class RemoteWaits {
         aside(() -> wakes.answer(awaited));
     }
 
-    /** On a thread that may block: a call is heard on the store's, and a step that has something to answer has more to do. */
+    /** Sends on another thread, because neither the store's listener thread nor a delivering worker may block. */
     private void aside(Runnable message) {
         try {
             platform.execute(() -> quietly(message));
         } catch (RejectedExecutionException closed) {
-            // whoever waits looks again by itself
+            // The waiter polls again on its own.
         }
     }
 
@@ -101,7 +86,7 @@ public final class RemoteWaits {
         try {
             message.run();
         } catch (StoreUnavailableException down) {
-            // whoever waits looks again by itself
+            // The waiter polls again on its own.
         }
     }
 }

@@ -18,23 +18,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who waits for a child to apply an event, here or in another process. Safe for use by many threads.
- *
- * <p>Entities are known by their hashes, since those who wait elsewhere tell no more. Should two have the same, somebody looks in
- * vain.
+ * Tracks local and remote callers that wait for a child to apply an event. Thread-safe.
+ * <p>Entities are keyed by hash, because remote requests carry only that. A collision causes one needless query.
  */
 public final class WaiterRegistry {
 
     private record Key(String child, long entity) {}
 
     /**
-     * One who waits.
+     * One registered wait.
      *
-     * @param child for which child
      * @param entity the entity's hash
-     * @param version the version waited for
-     * @param event the event waited for; null where another process knows it
-     * @param done completed with what became of the event; or with nothing, where the store has the answer by now
+     * @param event the awaited event's id; null for a remote waiter
+     * @param done completed with the outcome, or with empty if the waiter should query the store
      */
     public record Wait(
             String child,
@@ -47,7 +43,10 @@ public final class WaiterRegistry {
             return new Key(child, entity);
         }
 
-        /** A newer event, or another one of the same version, tells that the store knows more, and not what. */
+        /**
+         * A newer event, or a different one of the same version, does not determine the outcome, so the waiter must
+         * query.
+         */
         private void applied(Event other) {
             if (version <= other.version()) {
                 done.complete(other.id().equals(event) ? Optional.of(Applied.APPLIED) : Optional.empty());
@@ -59,25 +58,15 @@ public final class WaiterRegistry {
 
     private volatile Consumer<String> hearer = child -> {};
 
-    /** Nobody waits yet. */
+    /** Creates an empty registry. */
     public WaiterRegistry() {}
 
-    /**
-     * Tells somebody whenever a child has applied something.
-     *
-     * @param told given the child's name; quick, and safe for use by many threads
-     */
+    /** Sets the callback that receives a child's name whenever it applies events. It must be fast and thread-safe. */
     public void tell(Consumer<String> told) {
         hearer = told;
     }
 
-    /**
-     * Begins to wait here.
-     *
-     * @param child for which child
-     * @param appended for the last event of which append
-     * @return the wait, to be ended with {@link #end}
-     */
+    /** Registers a local wait for the last event of an append. The caller must {@link #end} it. */
     public Wait begin(String child, Appended appended) {
         return begin(
                 child,
@@ -86,12 +75,7 @@ public final class WaiterRegistry {
                 appended.last().event());
     }
 
-    /**
-     * Begins to wait for another process.
-     *
-     * @param awaited what it waits for
-     * @return the wait, to be ended with {@link #end}
-     */
+    /** Registers a wait on behalf of another process. The caller must {@link #end} it. */
     public Wait begin(Awaited awaited) {
         return begin(awaited.child(), awaited.entity(), awaited.version(), null);
     }
@@ -102,11 +86,7 @@ public final class WaiterRegistry {
         return wait;
     }
 
-    /**
-     * Ends a wait, come what may.
-     *
-     * @param wait the wait
-     */
+    /** Removes a wait, whether or not it has completed. */
     public synchronized void end(Wait wait) {
         List<Wait> all = waits.getOrDefault(wait.key(), List.of());
         all.remove(wait);
@@ -115,12 +95,7 @@ public final class WaiterRegistry {
         }
     }
 
-    /**
-     * Tells that a child has applied events, durably as far as this process knows.
-     *
-     * @param child which child
-     * @param events the events
-     */
+    /** Completes the waits for events that a child has applied, durably as far as this process knows. */
     public void applied(String child, List<Event> events) {
         hearer.accept(child);
         settle(child, events);
@@ -135,21 +110,14 @@ public final class WaiterRegistry {
         }
     }
 
-    /**
-     * Tells that a child has set an entity aside.
-     *
-     * @param child which child
-     * @param entity which entity
-     */
+    /** Wakes the waiters of an entity that a child has parked. */
     public synchronized void parked(String child, EntityRef entity) {
         of(child, PartitionFunction.hash(entity)).forEach(wait -> wait.done().complete(Optional.empty()));
     }
 
     /**
-     * Tells that an owner has answered. MUST not end what is watched for others: an owner hears its own answers, and the first of
-     * them comes before the event.
-     *
-     * @param awaited what was waited for
+     * Wakes local waiters after an owner's response. MUST NOT complete remote waits: an owner receives its own
+     * responses, and the first one precedes the event.
      */
     public synchronized void answered(Awaited awaited) {
         of(awaited.child(), awaited.entity()).stream()

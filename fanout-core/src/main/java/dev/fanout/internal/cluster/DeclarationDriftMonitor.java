@@ -9,8 +9,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Says, once per change, which children this process and the store disagree about: those that it declares and somebody detached,
- * and those that are attached and it has no code for. Both are left as they are. Not safe for use by many threads.
+ * Logs, once per change, the children on which this process and the store disagree: declared here but detached, or
+ * attached but not declared here. Changes neither. Not thread-safe.
  */
 public final class DeclarationDriftMonitor {
 
@@ -41,7 +41,9 @@ public final class DeclarationDriftMonitor {
         knownBefore = known;
         attached.removeAll(known);
         if (!attached.equals(unknown) && !attached.isEmpty()) {
-            LOG.info("children={} are attached, and unknown to this process: they are left to others", attached);
+            LOG.info(
+                    "children={} are attached, and unknown to this process: they are left to other processes",
+                    attached);
         }
         unknown = attached;
     }

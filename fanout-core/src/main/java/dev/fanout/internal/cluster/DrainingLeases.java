@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What live nodes may still be doing with an attachment that is over, as of the last survey. Safe for use by many threads. */
+/** Tracks the leases of ended attachments that live nodes still held at the last survey. Thread-safe. */
 public final class DrainingLeases {
 
     private volatile Duration longestLease = Duration.ZERO;
@@ -29,12 +29,12 @@ public final class DrainingLeases {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** So long a node may go on without having seen a change. */
+    /** Returns the longest lease of a live node, which bounds how long a node may act without seeing a change. */
     public Duration longestLease() {
         return longestLease;
     }
 
-    /** Whether a worker of a child, or of a copy of it, has yet to end. */
+    /** Returns whether a worker of a child, or of one of its generations, has yet to end. */
     public boolean has(String child) {
         return resources.stream().anyMatch(resource -> LeaseResources.isOf(child, resource));
     }

@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Which nodes are alive, by their counters and this node's own monotonic clock: a counter that has not moved for the
- * length of a lease is dead. No wall clock takes part, so none that steps can kill or revive anyone.
- *
- * <p>MUST be the lease of the node that is watched: that one goes on by its own, however short the observer's is.
+ * Decides which nodes are alive. A node is dead when its heartbeat counter has not changed for one lease length on this
+ * node's monotonic clock, so a wall-clock jump cannot affect the result.
+ * <p>MUST use the lease length of the observed node: that node keeps working for its own lease length, however short
+ * the observer's is.
  */
 final class FailureDetector {
 
@@ -20,7 +20,7 @@ final class FailureDetector {
 
     private Map<Long, Seen> seen = new HashMap<>();
 
-    /** Takes in all nodes at a moment; those that are gone are forgotten. */
+    /** Records the heartbeats of a survey, and drops nodes that are no longer listed. */
     void saw(List<Node> nodes, long now) {
         Map<Long, Seen> current = new HashMap<>();
         for (Node node : nodes) {
@@ -38,7 +38,7 @@ final class FailureDetector {
         return last != null && now - last.at < last.leaseNanos;
     }
 
-    /** Nodes that have been dead for so many leases that nobody can still take them for alive. */
+    /** Returns the nodes without a heartbeat for more than 6 lease lengths, which no node can still consider alive. */
     Set<Long> longDead(long now) {
         return seen.entrySet().stream()
                 .filter(entry -> now - entry.getValue().at > 6 * entry.getValue().leaseNanos)

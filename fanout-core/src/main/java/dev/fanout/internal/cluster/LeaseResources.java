@@ -17,12 +17,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What can be owned, as of one layout: {@code lane/<n>} for each lane of the store, {@code retention} once, and
- * {@code child/<name>/<partition>} for each partition of each attached child that this process can run, and {@code rebuild/<name>} while
- * one of them is rebuilt. A child that only others
- * can run is theirs alone and does not appear; one that is paused has nothing to own. Immutable.
+ * Lists the resources that this node can lease under one layout: {@code lane/<n>} for each lane, {@code retention}
+ * once, {@code child/<name>/<partition>} for each partition of each attached child that this process can run, and
+ * {@code rebuild/<name>} while such a child is rebuilt. Omits the partitions of paused children, and children that only
+ * other processes can run. Immutable.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public final class LeaseResources<T> {
 
@@ -40,7 +40,7 @@ public final class LeaseResources<T> {
     private final Map<String, Rebuild<T>> rebuilds = new LinkedHashMap<>();
     private final Set<String> replaced = new TreeSet<>();
 
-    /** One partition of one child: the same only under the same attachment and declaration, in the same life of the database. */
+    /** One partition of a child. Equal to another only under the same attachment, declaration and incarnation. */
     public record Child<T>(ChildSpec<T> spec, Attachment attachment, StreamPartition partition, int incarnation) {}
 
     /** A rebuild in one of its states. */
@@ -90,7 +90,7 @@ public final class LeaseResources<T> {
         }
     }
 
-    /** These, or others where layout or declarations have changed. */
+    /** Returns this instance, or a new one if the layout, the declarations or the incarnation have changed. */
     public LeaseResources<T> of(Layout now, List<ChildSpec<T>> known, int life) {
         return layout.equals(now) && specs.equals(known) && incarnation == life
                 ? this
@@ -105,12 +105,12 @@ public final class LeaseResources<T> {
         return all;
     }
 
-    /** The children that this process declares, and another has since attached as something else: they are that one's. */
+    /** Returns the declared children that another process has reattached with a different stream, kind or target. */
     public Set<String> replaced() {
         return replaced;
     }
 
-    /** How many partitions the children have that this process can run. */
+    /** Returns the total number of partitions of the children that this process can run. */
     public int cursors() {
         return children.size();
     }
@@ -131,7 +131,7 @@ public final class LeaseResources<T> {
         return CHILD + name + "/" + partition;
     }
 
-    /** Whether a resource is a partition of a child, or of a copy of it. */
+    /** Returns whether a resource is a partition of a child, or of one of its generations. */
     static boolean isOf(String child, String resource) {
         return resource.startsWith(CHILD + child + "/") || resource.startsWith(CHILD + child + "@");
     }

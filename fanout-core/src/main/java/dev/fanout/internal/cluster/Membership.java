@@ -14,11 +14,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * This node's place among the others: joins, raises the counter, and knows until when its leases can't have been taken.
- *
- * <p>Others take this node for dead when they have not seen its counter move for the length of its lease. So its leases are
- * safe for that long from <em>before</em> the last renewal that succeeded was sent; a fifth of it is kept as a margin for
- * a step that has already begun. If renewals fail for longer, every worker stands still by itself.
+ * Joins the cluster, sends heartbeats, and tracks how long this node's leases are safe from takeover.
+ * <p>Other nodes consider this node dead when its heartbeat counter has not changed for one lease length. Its leases
+ * are therefore safe for that long, counted from <em>before</em> the last successful heartbeat was sent. A fifth of
+ * that time is a margin for steps in progress. If heartbeats fail for longer, every worker pauses on its own.
  */
 public final class Membership implements Worker {
 
@@ -36,13 +35,10 @@ public final class Membership implements Worker {
     private volatile Runnable joined = () -> {};
 
     /**
-     * Makes a node that has not joined.
+     * Creates a member that has not joined yet.
      *
-     * @param leases where nodes are kept
-     * @param settings the numbers
-     * @param platform the clock
-     * @param name the node's name, for people
-     * @param children the children that it can run, at any moment
+     * @param name the node's display name
+     * @param children supplies the node's current capabilities
      */
     public Membership(
             Leases leases, Settings settings, Platform platform, String name, Supplier<Set<String>> children) {
@@ -75,7 +71,7 @@ public final class Membership implements Worker {
         return NextStep.after(settings.heartbeatInterval());
     }
 
-    /** MUST NOT be longer than between two beats: an outage that is shorter than the lease would cost it. */
+    /** MUST NOT exceed the heartbeat interval, or an outage shorter than the lease could cost the lease. */
     @Override
     public Duration pause(Duration backoff) {
         return Collections.min(List.of(backoff, settings.heartbeatInterval()));
@@ -89,31 +85,18 @@ public final class Membership implements Worker {
         }
     }
 
-    /**
-     * Sets what to do each time the node has joined, or can run other children than before.
-     *
-     * @param action what to do
-     */
+    /** Sets the action to run whenever the node joins or its capabilities change. */
     public void onJoined(Runnable action) {
         joined = action;
     }
 
-    /**
-     * Returns this node's number.
-     *
-     * @return the number, or empty before it has joined
-     */
+    /** Returns this node's number, or empty before it has joined. */
     public OptionalLong node() {
         long current = node;
         return current < 0 ? OptionalLong.empty() : OptionalLong.of(current);
     }
 
-    /**
-     * Returns whether leases of a node number can't have been taken yet.
-     *
-     * @param owner the node number under which they were taken
-     * @return false if they may have been
-     */
+    /** Returns whether the leases taken under a node number are still safe from takeover. */
     public boolean isSafe(long owner) {
         long length = settings.leaseLength().toNanos();
         return owner == node && owner != reused && platform.nanoTime() - renewed < length - length / 5;
@@ -131,17 +114,16 @@ public final class Membership implements Worker {
         }
     }
 
-    /** Says from the next beat on that this node can run no child, so that none is placed here any more. */
+    /** Advertises no capabilities from the next heartbeat on, so that no child is placed on this node. */
     public void withdraw() {
         withdrawn = true;
     }
 
-    /** {@return whether it has withdrawn} */
     public boolean isWithdrawn() {
         return withdrawn;
     }
 
-    /** Leaves, so that others need not wait for the counter. */
+    /** Leaves the cluster, so that other nodes need not wait for the lease to expire. */
     public void leave() {
         long current = node;
         if (current >= 0) {

@@ -25,12 +25,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The children that this process can run now: those that it declares, but for queues with an instance that filters by a function
- * which is not registered here, for children whose projection has met an event that it does not know, and for those that are
- * attached as something else by now. They are left to others. Safe for use by many threads.
- *
- * <p>Each node tells all others what it can run: names of children, {@code child@} for one of whose store it can fill another copy than the
- * first, and for each queue the functions that its instances may filter by, as {@code queue(function)}.
+ * Tracks which declared children this process can currently run. It leaves three kinds to other processes: queues with
+ * an instance whose filter function is not registered here, children whose projection has met an unknown event, and
+ * children that were reattached with a different definition. Thread-safe.
+ * <p>Each node advertises its capabilities as strings: a child's name, {@code child@} if it can write generations other
+ * than the first, and {@code queue(function)} for each filter function that a queue's instances may use.
  */
 public final class NodeCapabilities {
 
@@ -44,11 +43,9 @@ public final class NodeCapabilities {
     private volatile Set<String> replaced = Set.of();
 
     /**
-     * Begins able to run everything.
+     * Initially assumes that this process can run every declared child.
      *
-     * @param childRegistry the children that are declared
-     * @param functions the functions that are registered for instances
-     * @param queues tells which ones are in use
+     * @param functions the names of the registered instance filters
      */
     public NodeCapabilities(ChildRegistry<?> childRegistry, Set<String> functions, Queues queues) {
         this.childRegistry = childRegistry;
@@ -56,7 +53,7 @@ public final class NodeCapabilities {
         this.queues = queues;
     }
 
-    /** What it tells others: the names of the children, and of the functions for queues. */
+    /** Returns the capabilities to advertise. */
     public Set<String> names() {
         Set<String> names = new TreeSet<>(childRegistry.names());
         names.removeAll(unable);
@@ -72,20 +69,22 @@ public final class NodeCapabilities {
     }
 
     /**
-     * What a node must be able to run to fill a copy of a child's store. MUST NOT be the name alone for one that is not the first: a process
-     * whose projection has one copy would write to that, and nobody would see it.
+     * Returns the capability needed to write a generation. MUST NOT be the bare name for a later generation: a process
+     * whose projection has no generations would silently write to the first.
      */
     private static String toFill(String child, int generation) {
         return generation == 0 ? child : child + "@";
     }
 
-    /** A queue or a stream has no copies, whatever had its name before. */
+    /** A queue or stream has no generations, even if an earlier child of the same name had some. */
     private static String toFill(Attachment child) {
         Kind kind = Kind.valueOf(child.kind());
         return toFill(child.declared(), kind == Kind.QUEUE || kind == Kind.STREAM ? 0 : child.generation());
     }
 
-    /** What a node must be able to run for an attachment. While that is filled from the history, the filters on its way are needed, too. */
+    /**
+     * Returns the capabilities needed to run an attachment. A backfill also needs the filters on the delivery path.
+     */
     static Set<String> toRun(Attachment child, Layout layout) {
         Set<String> needs = new TreeSet<>(Set.of(toFill(child)));
         if (layout.filling(child).isPresent()) {
@@ -100,8 +99,8 @@ public final class NodeCapabilities {
     }
 
     /**
-     * What a node must be able to run to take a rebuild from state to state. For its end it is enough to run the child as that is now:
-     * after a rollback perhaps nobody has copies of it, and no other rebuild could ever begin.
+     * Returns the capabilities needed to coordinate a rebuild. The last state needs only the child as it is now: after
+     * a rollback no node may support generations, and the unfinished rebuild would block all later ones.
      */
     static Set<String> toLead(Rebuilding rebuild, Layout layout) {
         if (rebuild.state() != Rebuild.State.DROPPING) {
@@ -111,7 +110,10 @@ public final class NodeCapabilities {
                 layout.attachment(rebuild.child()).map(NodeCapabilities::toFill).orElse(rebuild.child()));
     }
 
-    /** What it had better be able to run: only who has copies can drop one. */
+    /**
+     * Returns the capabilities preferred for coordinating a rebuild: only a node that supports generations can drop
+     * one.
+     */
     static Set<String> toLeadWell(Rebuilding rebuild) {
         return rebuild.state() == Rebuild.State.DROPPING ? Set.of(toFill(rebuild.child(), 1)) : Set.of();
     }
@@ -123,20 +125,17 @@ public final class NodeCapabilities {
                 .collect(Collectors.toSet());
     }
 
-    /** No name of a child has a parenthesis. */
+    /** Cannot collide with a child's name, which contains no parenthesis. */
     private static String ability(String queue, String function) {
         return queue + "(" + function + ")";
     }
 
     /**
-     * Refuses instances with functions that no live node could run their queue with: it would stand still, for all its instances. Where
-     * there is no node yet, this process counts as one.
+     * Rejects instances whose filter functions no live node has, because the queue would stall for all its instances.
+     * If there is no node yet, this process counts as one.
      *
-     * @param queue the queue's name
-     * @param instances the instances
-     * @param leases knows the nodes
-     * @param running whether this process is a node, maybe one that the others have not heard of
-     * @throws IllegalArgumentException if no node knows all their functions
+     * @param running whether this process is a node, possibly one that has not joined yet
+     * @throws IllegalArgumentException if no node has all the functions
      */
     public void check(String queue, Collection<InstanceSpec> instances, Leases leases, boolean running) {
         Set<String> used = instances.stream()
@@ -157,45 +156,47 @@ public final class NodeCapabilities {
                     .flatMap(Set::stream)
                     .filter(one -> one.startsWith(queue + "("))
                     .collect(Collectors.toCollection(TreeSet::new));
-            throw new IllegalArgumentException("instances are to filter by " + used
-                    + ", and no live process knows that: queue '" + queue
-                    + "' would stand still for all its instances. Known are " + known
+            throw new IllegalArgumentException("instances filter by " + used
+                    + ", which no live process has registered: queue '" + queue
+                    + "' would stall for all its instances. Registered are " + known
                     + "; check the name, or first start a process that declares the queue and the function, with"
                     + " instanceFilter(..)");
         }
     }
 
-    /** Leaves a child to others for as long as this process runs, since its code stays as it is; returns whether that is new. */
+    /**
+     * Leaves a child to other processes for good, since this process's code cannot change. Returns true the first time.
+     */
     public boolean giveUp(String child, String why) {
         boolean isNew = givenUp.add(child);
         if (isNew) {
             LOG.warn(
-                    "child={} is left to other processes: its projection here does not know an event ({}); start one of a release"
-                            + " that does",
+                    "child={} is left to other processes: its projection here does not know an event ({}); start a process whose"
+                            + " release does",
                     child,
                     why);
         }
         return isNew;
     }
 
-    /** Leaves children to others while they are attached as something else than is declared here; returns whether they are others than before. */
+    /** Sets the children that are attached differently than declared here. Returns whether the set changed. */
     public boolean replaced(Set<String> now) {
         Set<String> before = replaced;
         replaced = now;
         now.stream()
                 .filter(child -> !before.contains(child))
                 .forEach(child -> LOG.warn(
-                        "child={} is left to other processes: it was attached anew with another stream, kind or target than is declared here",
+                        "child={} is left to other processes: it was reattached with another stream, kind or target than is declared here",
                         child));
         return !now.equals(before);
     }
 
-    /** Whether an instance may be changed so that this process can run its queue again. */
+    /** Returns whether a queue is blocked by an unregistered function, which a change to an instance may resolve. */
     public boolean lacksAny() {
         return !unable.isEmpty();
     }
 
-    /** Asks the store which functions are in use; returns whether this process can run other children than before. */
+    /** Queries which filter functions are in use. Returns whether this process's capabilities changed. */
     public boolean look() {
         Set<String> declared = queues();
         if (declared.isEmpty()) {
@@ -210,7 +211,7 @@ public final class NodeCapabilities {
                 now.add(used.getKey());
                 if (!before.contains(used.getKey())) {
                     LOG.warn(
-                            "queue={} is left to other processes: instances of it filter by functions={} that are not"
+                            "queue={} is left to other processes: its instances filter by functions={} that are not"
                                     + " registered here; register them with instanceFilter(..), or change or remove those"
                                     + " instances",
                             used.getKey(),

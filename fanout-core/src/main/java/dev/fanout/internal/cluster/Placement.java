@@ -6,8 +6,8 @@ import java.util.Collection;
 import java.util.OptionalLong;
 
 /**
- * Which node should own a resource: the one with the highest score for it (rendezvous hashing; Thaler and Ravishankar,
- * 1998). All nodes come to the same answer from the same list, and a node that comes or goes moves only its own share.
+ * Assigns each resource to the node with the highest score for it (rendezvous hashing; Thaler and Ravishankar, 1998).
+ * All nodes compute the same owner from the same list, and a node that joins or leaves moves only its own share.
  */
 final class Placement {
 

@@ -29,74 +29,61 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares what this node should run with what it runs, and carries out the differences one after another.
- *
- * <p>Each pass reads nodes, leases and heads in one statement. Every node places every resource by the same rule over the
- * same list ({@link Placement}), so they agree without talking. A resource placed here is taken when it is free or its
- * owner is dead; one placed elsewhere is stopped, then released, which is at once told to the others. A lease that the
- * survey shows under a higher token is lost: its worker is stopped and nothing is released. So is a worker whose resource is
- * no more (its child was detached, or paused) or has become another (its child was attached again, under another epoch): the
- * new one is begun by a later pass, when the old one has ended.
- *
- * <p>What runs here is a map from resource to running worker. A worker is stopped in two beats, so that a pass never waits
- * for a projection: it is asked to end, and a later pass, signalled by the end, releases its lease.
+ * Compares the resources that this node should run with those that it runs, and starts or stops workers to match.
+ * <p>Each pass reads nodes, leases and log heads in one statement. All nodes apply the same rule ({@link Placement}) to
+ * the same list, so they agree without communicating.
+ * <ul>
+ * <li>A resource placed here is taken when it is free or its owner is dead.
+ * <li>A resource placed elsewhere is stopped and then released, which notifies the other nodes at once.
+ * <li>A lease that the survey shows under a higher token is lost: its worker is stopped and nothing is released.
+ * <li>A worker also stops when its resource disappears (the child was detached or paused) or changes (the child was
+ * reattached under another epoch). A later pass starts the new worker once the old one has ended.
+ * </ul>
+ * <p>A worker stops in two phases, so that a pass never waits for a projection: one pass requests the stop, and the
+ * worker's end triggers another pass, which releases the lease.
  */
 public final class Reconciler implements Worker, LeaseGuard {
 
     private static final SafeLogger LOG = SafeLogger.of(Reconciler.class);
 
-    /** What this node could run. */
+    /** Supplies the resources that this node could run, and their workers. */
     public interface Jobs {
 
-        /**
-         * Returns the resources that exist, as of what {@link #saw} handed on last.
-         *
-         * @return what each is about, by resource
-         */
+        /** Returns the jobs by resource, as of the last call of {@link #saw}. */
         Map<String, Job> all();
 
-        /**
-         * Makes the worker of a resource and its activity, not yet begun.
-         *
-         * @param lease the lease just taken
-         * @return the activity
-         */
+        /** Creates the worker for a newly taken lease, and returns its runner without starting it. */
         WorkerRunner begin(Lease lease);
 
-        /**
-         * Tells that a worker has ended.
-         *
-         * @param lease its lease
-         */
+        /** Called when the worker of a lease has ended. */
         void ended(Lease lease);
 
         /**
-         * Hands on what a pass has seen of the log and of the other nodes.
+         * Called with the survey of each pass.
          *
-         * @param survey what was seen
-         * @param alive the nodes that are alive, this one too
+         * @param alive the live nodes, including this one
          */
         void saw(Survey survey, List<Node> alive);
 
-        /** Removes what belongs to nothing any more. Called every 30th pass. */
+        /** Runs housekeeping. Called every 30th pass. */
         void sweep();
     }
 
     /**
-     * What there is to run under a resource.
+     * The work behind a resource.
      *
-     * @param needs what a node must be able to run for it; nothing, for what any node can run
-     * @param prefers what it must be able to run besides, as long as any live node can
-     * @param of the attachment and whatever else a worker begins with: one that began with another is stopped
+     * @param needs the capabilities that the owner must have; empty if any node can run the job
+     * @param prefers further capabilities that the owner must have if any eligible live node has them
+     * @param of the worker's inputs, such as the attachment; a worker that started with different inputs is stopped
      */
     public record Job(Set<String> needs, Set<String> prefers, Object of) {
 
-        /** Makes a job that prefers nobody. */
+        /** Creates a job without preferred capabilities. */
         public Job(Set<String> needs, Object of) {
             this(needs, Set.of(), of);
         }
 
-        /** Those of some nodes that it is for. */
+        /** Returns the nodes that are eligible for this job. */
         List<Long> among(List<Node> nodes) {
             List<Node> able = able(nodes, needs);
             List<Node> better = able(able, prefers);
@@ -121,7 +108,7 @@ public final class Reconciler implements Worker, LeaseGuard {
     private final FailureDetector failureDetector = new FailureDetector();
     private final Map<String, Running> running = new ConcurrentHashMap<>();
     private int passes;
-    /** Leases that were lost with no outage to explain it, and not told of yet. */
+    /** The number of leases lost without an outage to explain it, and not yet logged. */
     private int lost;
 
     private static final class Running {
@@ -131,10 +118,12 @@ public final class Reconciler implements Worker, LeaseGuard {
         private @Nullable CompletableFuture<Void> ending;
         private volatile boolean over;
         private volatile boolean lost;
-        /** Whether it was lost before the last survey was made: then that one tells whether there is anybody to blame. */
+        /**
+         * Whether the lease was lost before the last survey, which then shows whether the loss had an ordinary cause.
+         */
         private boolean lostBefore;
 
-        /** How many outages were over when it was last seen to be held. */
+        /** The number of ended outages when the lease was last seen to be held. */
         private long outagesOver;
 
         Running(Lease lease, Job job, WorkerRunner workerRunner, long outagesOver) {
@@ -146,16 +135,9 @@ public final class Reconciler implements Worker, LeaseGuard {
     }
 
     /**
-     * Makes the reconciler of a node.
+     * Creates the reconciler of a node.
      *
-     * @param leases where ownership is kept
-     * @param membership this node
-     * @param jobs what it could run
-     * @param settings the numbers
-     * @param platform the clock
-     * @param listener who hears of leases
-     * @param outageTracker whether the store was missed
-     * @param passSoon asks for a pass
+     * @param passSoon requests another pass
      */
     public Reconciler(
             Leases leases,
@@ -205,20 +187,12 @@ public final class Reconciler implements Worker, LeaseGuard {
         return NextStep.after(settings.reconcileInterval());
     }
 
-    /**
-     * Asks every worker to end.
-     *
-     * @return completed when all have
-     */
+    /** Stops every worker. The future completes when all have ended. */
     public CompletableFuture<Void> stopAll() {
         return stopEach(running.values().stream());
     }
 
-    /**
-     * Asks the workers to end that call a child's code.
-     *
-     * @return completed when they have
-     */
+    /** Stops the workers that call a child's code. The future completes when they have ended. */
     public CompletableFuture<Void> stopChildren() {
         return stopEach(running.values().stream().filter(one -> !one.job.needs().isEmpty()));
     }
@@ -227,12 +201,12 @@ public final class Reconciler implements Worker, LeaseGuard {
         return CompletableFuture.allOf(some.map(one -> one.workerRunner.stop()).toArray(CompletableFuture[]::new));
     }
 
-    /** Ends every running worker without counting its lease as lost. Later passes begin new ones. */
+    /** Stops every running worker without counting its lease as lost. Later passes start new ones. */
     public void replaceWorkers() {
         running.values().forEach(one -> one.over = true);
     }
 
-    /** Gives back every lease whose worker has ended, so that others need not wait. The last thing a node does. */
+    /** Releases every lease whose worker has ended, so that other nodes need not wait. Called at shutdown. */
     public void releaseAll() {
         for (Running one : List.copyOf(running.values())) {
             if (one.workerRunner.stop().isDone()) {
@@ -244,7 +218,7 @@ public final class Reconciler implements Worker, LeaseGuard {
 
     private void pass(long node) {
         int lostBefore = lost;
-        // MUST be from before the survey: a slow one proves nothing of the time after it was asked for
+        // MUST be read before the survey: a slow survey proves nothing about the time after it was sent.
         long asked = platform.nanoTime();
         running.values().forEach(one -> one.lostBefore = one.lost);
         Survey survey = leases.survey();
@@ -264,7 +238,7 @@ public final class Reconciler implements Worker, LeaseGuard {
         boolean current = !survey.incarnation().over();
         for (String resource : desired) {
             Job job = jobs.get(resource);
-            // a node that others may take for dead would lose it in the next pass, and take it again, and again
+            // A node that may be considered dead would lose the lease in the next pass, and retake it in a loop.
             if (job != null && current && !running.containsKey(resource) && membership.isSafe(node)) {
                 takeIfFree(resource, job, held.get(resource), node, asked);
             }
@@ -279,10 +253,13 @@ public final class Reconciler implements Worker, LeaseGuard {
         }
     }
 
-    /** A long pause costs all of them, whose workers end one after another: one line for all, when a pass has met no more. */
+    /**
+     * Logs all losses at once, after a pass that found no more: a long pause loses every lease, but the workers end one
+     * by one.
+     */
     private void tellLost() {
         if (lost > 0) {
-            LOG.warn("leases lost={}: this node could not renew them in time, or others took them", lost);
+            LOG.warn("leases lost={}: this node could not renew them in time, or other nodes took them", lost);
             lost = 0;
         }
     }
@@ -300,7 +277,7 @@ public final class Reconciler implements Worker, LeaseGuard {
     private void reconcile(Running one, @Nullable Held held, Map<String, Job> jobs, Set<String> desired) {
         Job now = jobs.get(one.lease.resource());
         boolean over = now == null || !now.of().equals(one.job.of());
-        // a child that was attached anew, or whose copy took over, fences its worker before a survey shows why
+        // A reattachment or a generation switch fences the worker before a survey shows why.
         boolean unexplained = one.lost && !one.lostBefore;
         boolean taken = held == null
                 || held.token() != one.lease.token()
@@ -327,8 +304,8 @@ public final class Reconciler implements Worker, LeaseGuard {
     }
 
     /**
-     * MUST come after the worker's last step: a lease that is free while its worker still acts has two owners. What can't be
-     * released now is still known as running, and released by a later pass.
+     * Releases a lease. MUST follow the worker's last step, or the resource would have two owners. If the release
+     * fails, the entry stays in {@code running} and a later pass retries.
      */
     private void finish(Running one) {
         try {
@@ -338,14 +315,14 @@ public final class Reconciler implements Worker, LeaseGuard {
             return;
         } catch (RuntimeException notYet) {
             LOG.warn(
-                    "resource={} is kept: what its worker has left to do failed, and is tried again",
+                    "resource={} is kept: its worker's final action failed and will be retried",
                     one.lease.resource(),
                     notYet);
             return;
         }
         jobs.ended(one.lease);
         if (!one.lost || one.over) {
-            // whoever ended the attachment may have freed it already; then nothing happens
+            // A no-op if ending the attachment has already freed the lease.
             leases.release(one.lease);
         }
         running.remove(one.lease.resource());
@@ -360,7 +337,10 @@ public final class Reconciler implements Worker, LeaseGuard {
         }
     }
 
-    /** A lease that was taken though the answer never arrived, and is placed elsewhere by now: nobody else could take it. */
+    /**
+     * Releases leases whose acquisition succeeded without a response and that are now placed elsewhere. No other node
+     * could take them.
+     */
     private void releaseStrays(Collection<Held> all, Set<String> desired, long node) {
         for (Held held : all) {
             boolean mine = held.node().equals(OptionalLong.of(node));

@@ -7,8 +7,8 @@ import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Leases.Incarnation;
 
 /**
- * Notices that the database goes on from a point in its past, and says so once. Whichever node sees it first begins the new
- * incarnation; until one has, no relay publishes. Not safe for use by many threads.
+ * Detects that the database was restored to an earlier point, and reports it once. The first node to notice begins the
+ * new incarnation; until then, no relay publishes. Not thread-safe.
  */
 public final class RestoreDetector {
 
@@ -26,12 +26,12 @@ public final class RestoreDetector {
         this.listener = listener;
     }
 
-    /** Looks for what no timeline shows, which takes more than a survey. */
+    /** Checks for a restore that left the timeline unchanged, which a survey cannot detect. */
     public void sweep() {
         attachments.restored("a cursor beyond the end of its log", false);
     }
 
-    /** Takes in what a pass has seen. Begins the next incarnation if this one is over, and reports a new one once. */
+    /** Begins the next incarnation if the surveyed one is over, and reports a new incarnation once. */
     public void saw(Incarnation incarnation) {
         if (incarnation.over()) {
             attachments.restored("another timeline, cluster, database or schema", false);
@@ -41,8 +41,8 @@ public final class RestoreDetector {
         if (known != NONE && incarnation.no() != known) {
             onRestore.run();
             LOG.warn(
-                    "incarnation={} the database was restored, or a standby promoted: children outside of it may hold what was"
-                            + " lost, and are marked to be rebuilt",
+                    "incarnation={} the database was restored, or a standby promoted: children with external stores may hold"
+                            + " lost events, and are marked to be rebuilt",
                     incarnation.no());
             listener.restored(incarnation.no());
         }

@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Says, once per change, which attached children no live node can run. Not before the length of a lease: a process stores its
- * children before it joins as a node, and one that is replaced is away for a moment. Not safe for use by many threads.
+ * Reports, once per change, the attached children that no live node can run. Waits one lease length first, because a
+ * process stores its children before it joins, and a restarting process is briefly absent. Not thread-safe.
  */
 public final class UnownedChildMonitor {
 
@@ -44,7 +44,7 @@ public final class UnownedChildMonitor {
                 LOG.warn(
                         "child={} is attached, and no live node can run it: start a process that declares it and knows its events,"
                                 + " for a queue with the functions that its instances filter by, after a rebuild beside with a"
-                                + " projection that implements Generations, during a rebuild with the children that its events come by,"
+                                + " projection that implements Generations, during a rebuild with the children upstream of it,"
                                 + " or detach it",
                         child);
                 listener.unowned(child);

@@ -5,7 +5,9 @@ import dev.fanout.spi.Claims;
 import dev.fanout.spi.Claims.Line;
 import java.util.List;
 
-/** Goes round the lines of a queue in which something waits, a page at a time. Threads that share it may get the same page. */
+/**
+ * Cycles through the instance queues that have items, one page at a time. Concurrent callers may get the same page.
+ */
 final class BacklogPager {
 
     private final String queue;
@@ -21,12 +23,12 @@ final class BacklogPager {
         this.size = size;
     }
 
-    /** Notes that something was put into lines. */
+    /** Records that items were enqueued. */
     void filled() {
         filled = true;
     }
 
-    /** Whether a round is under way, or lines were filled since the last one began. */
+    /** Returns whether a cycle is in progress, or items were enqueued since the last one began. */
     boolean hasMore() {
         return filled || after > 0;
     }

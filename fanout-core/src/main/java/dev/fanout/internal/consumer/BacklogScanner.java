@@ -8,17 +8,16 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Finds the lines of a queue in which something waits, and tells the {@link ClaimScheduler}. Safe for use by many threads.
- *
- * <p>It searches when it is asked to, and soon after this process has filled lines: what comes into one that was empty would otherwise
- * wait for the next poll wherever others keep the consumers busy.
+ * Finds the instance queues that have items, and passes them to the {@link ClaimScheduler}. Thread-safe.
+ * <p>It scans on request, and soon after this process has enqueued items. Otherwise an item in a previously empty
+ * instance queue would wait for the next poll while other instances keep the consumers busy.
  */
 final class BacklogScanner {
 
-    /** How many lines a search brings: more than a round of claims needs, in a few milliseconds. */
+    /** Instances per scan: more than a round of claims needs, and read in a few milliseconds. */
     private static final int PAGE = 1_000;
 
-    /** For how many times as long as a search for filled lines took the next one waits. */
+    /** After a scan triggered by an enqueue, the next waits this multiple of its duration. */
     private static final int REST = 4;
 
     private final ClaimScheduler claimScheduler;
@@ -38,7 +37,7 @@ final class BacklogScanner {
         this.restsUntil = searchedAt;
     }
 
-    /** Searches if there is reason to; returns whether that was the poll. */
+    /** Scans if the poll interval has passed or items were enqueued. Returns true in the first case. */
     boolean ifDue(Duration poll) {
         boolean overdue = platform.nanoTime() - searchedAt >= poll.toNanos();
         if (overdue) {
@@ -56,12 +55,12 @@ final class BacklogScanner {
         searchedAt = platform.nanoTime();
     }
 
-    /** Notes that something was put into lines. */
+    /** Records that items were enqueued. */
     void filled() {
         forFilled.filled();
     }
 
-    /** Searches if lines were filled, unless it has just done so. */
+    /** Scans if items were enqueued and the pause after the last scan is over. */
     private void ifFilled() {
         if (dueIn() == 0) {
             long begun = platform.nanoTime();
@@ -71,7 +70,7 @@ final class BacklogScanner {
         }
     }
 
-    /** In how many nanoseconds {@link #ifFilled()} will search; {@link Long#MAX_VALUE} if it has no reason to. */
+    /** Returns the nanoseconds until {@link #ifFilled()} scans; {@link Long#MAX_VALUE} if nothing was enqueued. */
     long dueIn() {
         return forFilled.hasMore() ? Math.max(0, restsUntil - platform.nanoTime()) : Long.MAX_VALUE;
     }

@@ -15,52 +15,51 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Whose turn it is: the lines of a queue in which something may wait, as far as this process knows. It only spares claims the lines in
- * which they would find nothing; what is not here is found by a search. Safe for use by many threads.
- *
- * <p>A line is plain until a claim of plain lines found nothing in it; then it is odd, and looked at by itself; if that finds nothing
- * either it is forgotten. One that gave something has its next turn, the last one, when the first of that is settled.
- *
- * <p>Most odd lines were only empty for a moment. So before they are looked at by themselves, which takes several statements for each,
- * they are claimed from like plain ones once more, all together.
+ * Chooses, round-robin, the instance queues to claim from next. It is only a hint that spares claims the empty ones; a
+ * scan finds any that are missing here. Thread-safe.
+ * <p>An instance is claimed from in bulk until a bulk claim finds nothing in it. It is then claimed from singly, and
+ * dropped if that finds nothing either. An instance that yielded items returns to the end of the list when the first of
+ * them is settled.
+ * <p>Most instances were only empty for a moment, and a single claim costs several statements each. They therefore get
+ * one more bulk claim first.
  */
 final class ClaimScheduler {
 
-    /** How lines are looked at, in this order. */
+    /** The claim modes, in the order in which they are tried. */
     enum Look {
-        /** Odd ones like plain ones. */
+        /** One more bulk claim for instances that are due for a single claim. */
         ONCE_MORE,
-        /** Odd ones each by itself. */
+        /** A separate claim for each instance. */
         ODD,
         PLAIN
     }
 
-    /** How many odd lines are looked at in one call, each by several statements. */
+    /** How many instances one call claims from singly, with several statements each. */
     static final int ODD = 16;
 
-    /** That takes some milliseconds if none of them has anything to give. */
+    /** The most instances per call. Takes a few milliseconds if all are empty. */
     private static final int MANY = 1_000;
 
     private final Deque<Line> plain = new ArrayDeque<>();
     private final Deque<Line> odd = new ArrayDeque<>();
     private final Set<Long> listed = new HashSet<>();
     private final Map<Long, Integer> inHand = new HashMap<>();
-    /** Where something has been seen or settled lately: who is asked out of turn. */
+    /** The instances recently scanned or settled, which are the candidates for out-of-turn claims. */
     private final Map<Long, Line> lately = new LinkedHashMap<>();
 
     private int perLine = 1;
 
-    /** Takes the next lines that are to be looked at in some way, as many as are likely to have that many items. */
+    /** Removes and returns the next instances for a mode, as many as are likely to yield that many items. */
     synchronized List<Line> next(Look how, int items) {
         return how == Look.PLAIN ? take(plain, items / perLine + 1) : take(odd, ODD);
     }
 
-    /** Takes as many as can be looked at in one call. */
+    /** Removes and returns as many instances as one call can check. */
     synchronized List<Line> many(Look how) {
         return take(how == Look.PLAIN ? plain : odd, MANY);
     }
 
-    /** Returns those of some lines that are worth asking out of turn. They keep their turns. */
+    /** Returns the matching candidates for an out-of-turn claim. They keep their regular turns. */
     synchronized List<Line> outOfTurn(Predicate<Line> wanted) {
         List<Line> others = lately.values().stream().filter(wanted).limit(MANY).toList();
         lately.clear();
@@ -77,7 +76,7 @@ final class ClaimScheduler {
         return lines;
     }
 
-    /** Notes what a claim found in the lines that it was given. */
+    /** Records the result of a claim on the given instances. */
     synchronized void claimed(List<Line> lines, List<Claim> claims, boolean enough, Look how) {
         Map<Long, Integer> counts = new HashMap<>();
         claims.forEach(claim -> counts.merge(claim.line(), 1, Integer::sum));
@@ -96,7 +95,7 @@ final class ClaimScheduler {
             }
         }
         if (how == Look.PLAIN) {
-            // after a claim that found nothing the next one goes through many lines at once
+            // After an empty claim, the next one covers many instances at once.
             perLine = counts.isEmpty() ? 1 : Math.max(1, claims.size() / counts.size());
         }
     }
@@ -112,7 +111,7 @@ final class ClaimScheduler {
         }
     }
 
-    /** Forgets all lines. The next search finds those that have items. */
+    /** Drops all instances. The next scan finds those that have items. */
     synchronized void clear() {
         plain.clear();
         odd.clear();
@@ -121,13 +120,18 @@ final class ClaimScheduler {
         lately.clear();
     }
 
-    /** Notes lines in which something is. Where this process has items in hand, others may be free. */
+    /**
+     * Adds instances that have items. One with items in flight here is claimed from singly, since others may be
+     * available.
+     */
     synchronized void found(List<Line> lines) {
         lines.forEach(line -> add(line, inHand.containsKey(line.no()) ? odd : plain, false));
         seen(lines);
     }
 
-    /** The same where that happens often: lines with items in hand are left to have their turn when those are settled. */
+    /**
+     * Like {@link #found}, for frequent scans: an instance with items in flight waits until one of them is settled.
+     */
     synchronized void filled(List<Line> lines) {
         lines.stream().filter(line -> !inHand.containsKey(line.no())).forEach(line -> add(line, plain, false));
         seen(lines);
@@ -138,10 +142,10 @@ final class ClaimScheduler {
         lines.forEach(line -> lately.put(line.no(), line));
     }
 
-    /** Notes that an item is not in hand any more; returns whether none of its line is. */
+    /** Records that an item is settled. Returns whether its instance has no more items in flight. */
     synchronized boolean settled(Line line) {
         Integer left = inHand.computeIfPresent(line.no(), (no, count) -> count > 1 ? count - 1 : null);
-        // also if others are: they may take long, or be forgotten by whoever claimed them
+        // Even if other items are in flight: they may take long, or their caller may never settle them.
         add(line, plain, false);
         lately.put(line.no(), line);
         return left == null;

@@ -7,12 +7,10 @@ import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Line;
 
 /**
- * An item in a consumer's hands, with what the store knows it by.
+ * A claimed item, with the identifiers that the store needs to settle it.
  *
- * @param queue which queue handed it out
- * @param line the instance's line
- * @param claim the item there
- * @param event its event
+ * @param queue the name of the queue that it was claimed from
+ * @param line the instance queue
  */
 record ClaimedItem(String queue, Line line, Claim claim, Event event) implements Item {
 

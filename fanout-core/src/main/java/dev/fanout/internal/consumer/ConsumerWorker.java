@@ -22,18 +22,17 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One consumer: settles what was handled, and claims more when its hands are free.
- *
- * <p>States: running → stopping (claims nothing, has given back what was not begun) → stopped (nothing is in hand). It holds no thread
- * while it waits, and no connection while items are handled. What could not be settled, because the database is away, is settled by a
- * later step: the outcomes stay here until the store has taken them.
+ * Runs one consumer: settles handled items, and claims more when handler threads are free.
+ * <p>States: running → stopping (claims nothing, releases items not yet started) → stopped (nothing in flight). It
+ * holds no thread while it waits, and no connection while items are handled. Outcomes stay in memory until the store
+ * has recorded them, so a later step settles them after a database outage.
  */
 final class ConsumerWorker implements Worker {
 
-    /** More than that at once makes no claim cheaper. */
+    /** Larger claims are no cheaper per item. */
     private static final int MOST = 1_000;
 
-    /** What is claimed should be handled within about this time: it is out of others' reach. */
+    /** The target time for handling one claim, during which other consumers cannot take its items. */
     private static final Duration SHORT = Duration.ofMillis(200);
 
     private static final Duration LONG = Duration.ofSeconds(1);
@@ -93,7 +92,7 @@ final class ConsumerWorker implements Worker {
         return name;
     }
 
-    /** Completed when nothing is in hand any more. */
+    /** Requests a stop. The future completes when no item is in flight. */
     CompletableFuture<Boolean> stop() {
         stopping = true;
         itemDispatcher.end();
@@ -125,11 +124,13 @@ final class ConsumerWorker implements Worker {
         boolean claims = itemDispatcher.room(reach) > 0;
         NextStep next = claims ? claim() : within(Long.MAX_VALUE);
         NextStep beside = itemDispatcher.crowdAlone().map(this::claimBeside).orElse(NextStep.ON_SIGNAL);
-        // a step that need not have reached the store ends no outage
+        // A step that may not have reached the store must not end an outage.
         return new NextStep(next.orSooner(beside).nanos(), !reached && !claims);
     }
 
-    /** What looks like an outage may be that of one instance or tenant, which others should not have to wait for. */
+    /**
+     * Claims during backoff: an apparent outage may affect only one instance or tenant, and must not delay the others.
+     */
     private NextStep claimSpared() {
         if (itemDispatcher.isFull()) {
             return within(poll.toNanos());
@@ -148,7 +149,7 @@ final class ConsumerWorker implements Worker {
         return within(Math.min(poll.toNanos(), Math.min(search, untriedItemProbe.dueIn())));
     }
 
-    /** Gives back an item that a probe claimed and has no use for. */
+    /** Releases an item that a probe claimed and does not need. */
     private void postpone(ClaimedItem item) {
         long now = platform.nanoTime();
         failureClassifier.postponed(item);
@@ -157,7 +158,10 @@ final class ConsumerWorker implements Worker {
         settle();
     }
 
-    /** What is in hand may take a second, which other tenants should not have to wait. Nor should it take much longer for their sake. */
+    /**
+     * Claims for other tenants while a noisy tenant's items are in flight, which may take a second. Stops after that
+     * second, so that the noisy tenant is not starved either.
+     */
     private NextStep claimBeside(String crowd) {
         long now = platform.nanoTime();
         if (now - claimedAt > LONG.toNanos()) {
@@ -187,18 +191,21 @@ final class ConsumerWorker implements Worker {
         claimedAt = now;
         gotAll = items.size() >= reach;
         if (items.isEmpty()) {
-            reach = spec.concurrency(); // what comes next is for others, too
+            reach = spec.concurrency(); // leave some of the next items to other consumers
             emptyClaims++;
             return within(idle.pause(emptyClaims).toNanos());
         }
         emptyClaims = 0;
         itemLeases.leased(items, now);
         itemDispatcher.take(items, spec.instance() == null ? itemLeases.crowd() : null);
-        // others may fill lines, and nobody says so here
+        // Poll, because other processes enqueue without notifying this one.
         return within(itemDispatcher.isFull() ? Long.MAX_VALUE : poll.toNanos());
     }
 
-    /** Claims about as much as is handled until others would miss it. Who found less than he asked for has not been quick. */
+    /**
+     * Adapts the claim size to the handler's speed. It grows only after a full claim: a partial one says nothing about
+     * speed.
+     */
     private void adjust(long sinceLast) {
         if (gotAll && sinceLast < SHORT.toNanos()) {
             reach = Math.min(MOST, reach * 2);
@@ -207,7 +214,7 @@ final class ConsumerWorker implements Worker {
         }
     }
 
-    /** After so many nanoseconds, or when something has to be given back. */
+    /** Schedules the next step after the given nanoseconds, or sooner if items must be released or a report is due. */
     private NextStep within(long nanos) {
         long next = Math.max(1, Math.min(Math.min(nanos, starvation.dueIn()), itemDispatcher.stallsIn()));
         return next == Long.MAX_VALUE ? NextStep.ON_SIGNAL : NextStep.after(Duration.ofNanos(next));
@@ -247,7 +254,7 @@ final class ConsumerWorker implements Worker {
         unsettled.removeIf(one -> gone.contains(one.item()));
     }
 
-    /** What becomes of items that are not done. */
+    /** How to settle items that were not acknowledged. */
     private record Fate(Kind kind, Duration after, String cause) {
 
         private enum Kind {

@@ -23,7 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
-/** What of queues is worked off in this process: a desk for each queue, and the consumers that run. Safe for use by many threads. */
+/** Manages this process's running consumers, and one {@link ItemClaimer} per queue. Thread-safe. */
 public final class Consumers {
 
     private final Store<?> store;
@@ -43,16 +43,10 @@ public final class Consumers {
     private volatile boolean open;
 
     /**
-     * Makes a process without consumers.
+     * Creates a registry without consumers.
      *
-     * @param store where the lines are
-     * @param settings the settings
-     * @param listener receives queue depths and dead items
-     * @param late how long nothing may succeed before a queue is starved
-     * @param warnings limits warnings per instance
+     * @param late how long no item may succeed before a queue counts as starved
      * @param isQueue whether this process declares a child as a queue
-     * @param starvationPublisher where a consumer reports that nothing succeeds
-     * @param outageTracker what becomes of failures
      */
     public Consumers(
             Store<?> store,
@@ -75,12 +69,7 @@ public final class Consumers {
         this.eventCache = new EventCache(store.claims());
     }
 
-    /**
-     * Returns what hands out the items of a queue.
-     *
-     * @param queue its name
-     * @return the same each time
-     */
+    /** Returns the queue's shared claimer. */
     public ItemClaimer itemClaimer(String queue) {
         return desks.computeIfAbsent(queue, this::open);
     }
@@ -93,11 +82,7 @@ public final class Consumers {
         return watches.computeIfAbsent(queue, name -> new DepthMonitor(name, store, listener, outageTracker, warnings));
     }
 
-    /**
-     * Notes that a child has put something into lines, if it is a queue.
-     *
-     * @param child its name
-     */
+    /** Records that a child has enqueued items. Ignores children that are not queues. */
     public void filled(String child) {
         ItemClaimer itemClaimer = desks.get(child);
         if (itemClaimer != null) {
@@ -107,24 +92,18 @@ public final class Consumers {
         }
     }
 
-    /** Drops the cached events, and with them each desk's cached lines. */
+    /** Drops the cached events, and with them each claimer's cached instance queues. */
     public void invalidateCaches() {
         eventCache.invalidate();
     }
 
-    /** Tells that the store is open: whoever began before that begins now. */
+    /** Starts the consumers that were created before the store was open. */
     public void opened() {
         open = true;
         running.forEach(Running::signal);
     }
 
-    /**
-     * Begins to work off a queue, as soon as the store is open.
-     *
-     * @param queue its name
-     * @param spec who handles the items
-     * @return the running consumer
-     */
+    /** Creates a consumer, which starts as soon as the store is open. */
     public Consumer consume(String queue, ConsumerSpec spec) {
         Running consumer = new Running(queue, "consumer/" + queue + "/" + numbers.incrementAndGet(), spec);
         running.add(consumer);
@@ -132,7 +111,7 @@ public final class Consumers {
         return consumer;
     }
 
-    /** Asks all consumers to take no more items, and does not wait for those that they have. */
+    /** Stops all consumers from claiming, without waiting for items in flight. */
     public void end() {
         ends();
     }
@@ -142,10 +121,9 @@ public final class Consumers {
     }
 
     /**
-     * Stops all consumers.
+     * Stops all consumers, and returns whether every item was settled in time.
      *
-     * @param deadline until when to wait for what they are handling, by the platform's clock
-     * @return whether everything was settled in time
+     * @param deadline when to stop waiting for items in flight, on the platform's clock
      */
     public boolean stop(long deadline) {
         boolean inTime = true;
@@ -213,7 +191,7 @@ public final class Consumers {
             if (platform.isInside()) {
                 throw new IllegalStateException(
                         "stop() was called by code that the engine is calling, and would wait for itself:"
-                                + " call it on a thread of the application's");
+                                + " call it on an application thread");
             }
             CompletableFuture<Boolean> ended = end();
             boolean inTime = platform.await(ended, patience);

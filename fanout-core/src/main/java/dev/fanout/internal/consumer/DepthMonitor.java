@@ -28,15 +28,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the listener how many items wait for instances, where that has changed, and which instances have dead ones: for the lines that
- * this process took from, and for those that it filled. Counting costs, so it counts a few lines a second, and none further
- * than is worth knowing.
+ * Reports changed queue depths and dead items to the listener, for the instances that this process consumes from or
+ * enqueues to. Counting is expensive, so it counts a limited number of instances per second, and at most 1,000 items
+ * each.
  */
 final class DepthMonitor {
 
     private static final SafeLogger LOG = SafeLogger.of(DepthMonitor.class);
 
-    /** What is more than that is deep. */
+    /** Counting stops at this depth. */
     static final int FURTHEST = 1_000;
 
     private static final int LINES = 100;
@@ -84,7 +84,7 @@ final class DepthMonitor {
         return workerRunner.stop();
     }
 
-    /** Notes that items of a line were settled. */
+    /** Schedules a recount after an instance's items were settled. */
     void touched(Line line) {
         synchronized (this) {
             touched.put(line.no(), line);
@@ -92,13 +92,13 @@ final class DepthMonitor {
         wake();
     }
 
-    /** Notes that a line's dead items come again: if one dies then, that is news. */
+    /** Records that an instance's dead items were requeued, so that the next dead item is reported again. */
     void revived(Line line) {
         mourned.remove(line.no());
         touched(line);
     }
 
-    /** Notes that something was put into lines. */
+    /** Records that items were enqueued. */
     void filled() {
         pages.filled();
         wake();
@@ -127,7 +127,7 @@ final class DepthMonitor {
         }
     }
 
-    /** Counts some lines at a time. */
+    /** Counts one page of instances per step. */
     private final class Counting implements Worker {
 
         @Override
@@ -190,7 +190,7 @@ final class DepthMonitor {
         }
     }
 
-    /** Once for an instance, however many of its items die, until none is dead any more. */
+    /** Reports an instance once, however many items die, until it has no dead items left. */
     private void tellDead(Line line, @Nullable Dead first) {
         if (first == null) {
             mourned.remove(line.no());
@@ -198,7 +198,7 @@ final class DepthMonitor {
             warnings.warn(
                     LOG,
                     "queue=" + queue + " has an instance with dead items",
-                    "queue={} instance={}/{} has dead items, which nobody is given any more: see dead(..) and requeue(..); the first"
+                    "queue={} instance={}/{} has dead items, which are no longer delivered: see dead(..) and requeue(..); the first"
                             + " failed with: {}",
                     queue,
                     line.tenant(),

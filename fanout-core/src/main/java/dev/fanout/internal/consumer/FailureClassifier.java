@@ -15,32 +15,33 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Whose fault a failure is: the item's, or that of whatever the handler needs and that is down. While nothing succeeds, nobody is to
- * blame, and nothing dies of an outage. An item is, if others succeeded since it failed before; or if it is the only one that there is
- * and goes on failing for longer than most outages last. For use by one thread at a time.
- *
- * <p>An event is <em>isolated</em> once it fails again, for any instance, although a call that began after its first failure has
- * applied another item. Its failures then indicate no outage, unless they are network errors or timeouts. They count without further
- * successes after {@code undecidedFor}, so poison items also die on a queue that has become quiet.
+ * Decides whether a failure is caused by a poison item or by an outage of something that the handler depends on. While
+ * nothing succeeds, failures do not count, so no item dies of an outage. A failure counts if other items have succeeded
+ * since the item last failed, or if it is the only failing item and keeps failing for longer than {@code undecidedFor}.
+ * Not thread-safe.
+ * <p>An event is <em>isolated</em> once it fails again, for any instance, although a call that began after its first
+ * failure has applied another item. Its failures then indicate no outage, unless they are network errors or timeouts.
+ * They count without further successes after {@code undecidedFor}, so poison items also die on a queue that has become
+ * quiet.
  */
 final class FailureClassifier {
 
-    /** More items than fail side by side in any outage that one consumer sees. */
+    /** More items than one consumer sees failing at once in any outage. */
     private static final int REMEMBERED = 10_000;
 
-    /** So many instances of a tenant, or tenants, may fail for reasons of their own. */
+    /** Up to this many tenants, or instances of a tenant, may fail for unrelated reasons. */
     private static final int FEW = 8;
 
     private final Platform platform;
     private final long undecidedFor;
-    /** An item that has not failed again for so long was settled by somebody else. */
+    /** An item that has not failed again for this long is assumed settled by another consumer. */
     private final long stale;
 
     private final Map<Long, Failure> failures = new LinkedHashMap<>();
-    /** Those since the last success that nobody was blamed for, the oldest first. */
+    /** The failures since the last success that did not count, oldest first. */
     private final Map<Long, Failure> undecided = new LinkedHashMap<>();
 
-    /** The lines that have failed since, or were tried during a pause, by tenant. */
+    /** The instances that have failed since the last success, or were tried during backoff, by tenant. */
     private final Map<String, Set<Long>> tried = new HashMap<>();
 
     private final Map<EventKey, FailedEvent> events = new LinkedHashMap<>();
@@ -85,7 +86,7 @@ final class FailureClassifier {
         tried.clear();
     }
 
-    /** Notes a failure; returns whether it counts against the item. */
+    /** Records a failure, and returns whether it counts against the item. */
     boolean failed(ClaimedItem item, Outcome outcome) {
         long now = platform.nanoTime();
         long no = item.claim().no();
@@ -160,17 +161,20 @@ final class FailureClassifier {
         }
     }
 
-    /** Whether several fail and nothing succeeds. */
+    /** Returns whether several items are failing and none succeeds. */
     boolean isOutage() {
         return undecided.size() > 1;
     }
 
-    /** Notes a line that is not worth another attempt during a pause, unless something succeeds. */
+    /** Excludes an instance from further attempts during backoff, until an item succeeds. */
     void tried(Line line) {
         tried.computeIfAbsent(line.tenant(), any -> new HashSet<>()).add(line.no());
     }
 
-    /** Whether an outage is not known to reach a line. Of many instances or tenants, a few that fail speak for the others. */
+    /**
+     * Returns whether an instance may be unaffected by the outage. More than 8 failing instances or tenants imply the
+     * rest.
+     */
     boolean isSpared(Line line) {
         Set<Long> ofTenant = tried.getOrDefault(line.tenant(), Set.of());
         return tried.size() <= FEW && ofTenant.size() <= FEW && !ofTenant.contains(line.no());

@@ -31,15 +31,17 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Hands out the items of a queue's lines and takes them back, for all consumers of this process. Safe for use by many threads.
- *
- * <p>A claim asks the lines whose turn it is ({@link ClaimScheduler}), first those that are odd, so that what came back or was left behind does
- * not wait for ever beside lines that are never empty, then plain ones, all at once. When that gives nothing it searches, and from time
- * to time anyway: what comes into a line that was empty would otherwise wait until all others are.
+ * Claims and settles the items of one queue for all consumers in this process. Thread-safe.
+ * <p>A claim tries the instances that {@link ClaimScheduler} selects. Those claimed singly come first, so that released
+ * or abandoned items are not starved by instances that are never empty; the rest are claimed in bulk. The claimer scans
+ * for instances when it finds nothing, and also periodically, so that a previously empty instance does not wait for all
+ * others to drain.
  */
 public final class ItemClaimer {
 
-    /** For how many times the attempts that an item has an event is not blamed that can't be read while no other can be. */
+    /**
+     * While no other event is readable either, a read failure counts only after this multiple of the allowed attempts.
+     */
     private static final int DOUBTED = 3;
 
     private static final int PROBED_LINES = 100;
@@ -57,7 +59,7 @@ public final class ItemClaimer {
     private final BacklogPager probed;
     private final ClaimScheduler claimScheduler = new ClaimScheduler();
     private final List<Runnable> waiting = new CopyOnWriteArrayList<>();
-    /** The generation of {@link EventCache} in which the lines of the rota were read. */
+    /** The generation of {@link EventCache} in which the scheduler's instances were read. */
     private volatile long linesGeneration;
 
     ItemClaimer(
@@ -77,13 +79,7 @@ public final class ItemClaimer {
         this.probed = new BacklogPager(queue, claims, PROBED_LINES);
     }
 
-    /**
-     * Claims items of any instances.
-     *
-     * @param most how many at the most
-     * @param lease for how long
-     * @return the items
-     */
+    /** Claims up to {@code most} items from any instances. */
     public List<Item> claim(int most, Duration lease) {
         boolean overdue = backlogScanner.ifDue(settings.pollInterval());
         List<Item> items = inTurn(most, lease);
@@ -107,14 +103,14 @@ public final class ItemClaimer {
                     if (items.isEmpty()) {
                         throw failure;
                     }
-                    return items; // nobody else would hand out what is claimed; the next claim meets the failure, too
+                    return items; // deliver what is claimed; the next claim hits the failure again
                 }
             }
         }
         return items;
     }
 
-    /** Whoever is told that there is nothing may rest for a while: so no line with something due may be left out. */
+    /** The caller backs off after an empty result, so this must not skip any instance with a due item. */
     private List<Item> anywhere(int most, Duration lease) {
         List<Item> items = claim(claimScheduler.many(Look.PLAIN), most, Look.PLAIN, lease);
         return items.isEmpty() ? claim(claimScheduler.many(Look.ODD), most, Look.ODD, lease) : items;
@@ -141,13 +137,13 @@ public final class ItemClaimer {
             return itemsOfStaleLines(lines, got);
         }
         if (look == Look.ODD) {
-            // a lease that was over counts as a failure, and may have been the last
+            // An expired lease counts as a failure, and may have been the item's last attempt.
             lines.forEach(depths::touched);
         }
         return items(lines, got);
     }
 
-    /** After a restore, a line's number may belong to another instance, tenant or queue, so the lines are checked. */
+    /** Verifies the instances, because after a restore a number may belong to another instance, tenant or queue. */
     private List<Item> itemsOfStaleLines(List<Line> stale, List<Claim> got) {
         Set<Long> claimed = got.stream().map(Claim::line).collect(Collectors.toSet());
         List<Line> lines = stale.stream()
@@ -165,7 +161,7 @@ public final class ItemClaimer {
                 lines, got.stream().filter(claim -> ours.contains(claim.line())).toList());
     }
 
-    /** Claims items of some lines, whether or not it is their turn. */
+    /** Claims from matching instances, whether or not it is their turn. */
     List<Item> claimOutOfTurn(Predicate<Line> wanted, int most, Duration lease) {
         backlogScanner.ifDue(settings.pollInterval());
         List<Line> lines = claimScheduler.outOfTurn(wanted);
@@ -175,20 +171,12 @@ public final class ItemClaimer {
                 : items;
     }
 
-    /** In how many nanoseconds a claim may find what has been put into lines already. */
+    /** Returns the nanoseconds until a claim can find items that are already enqueued. */
     long searchesIn() {
         return backlogScanner.dueIn();
     }
 
-    /**
-     * Claims items of one instance.
-     *
-     * @param tenant whose instance
-     * @param instance which one
-     * @param most how many at the most
-     * @param lease for how long
-     * @return the items
-     */
+    /** Claims up to {@code most} items of one instance. */
     public List<Item> claim(String tenant, String instance, int most, Duration lease) {
         return claims.line(queue, tenant, instance)
                 .map(line -> claim(line, most, lease))
@@ -239,7 +227,7 @@ public final class ItemClaimer {
                 (found.unreadable().contains(key) ? unreadable : gone).add(claim);
             }
         }
-        // a server that is short of memory gives out none: no event is to blame for that, unless it is always so
+        // A server that is short of memory fails every read. That counts against an event only if it persists.
         boolean isToBlame = found.others()
                 || unreadable.stream().allMatch(claim -> claim.attempt() > DOUBTED * settings.attempts());
         try {
@@ -252,12 +240,12 @@ public final class ItemClaimer {
             if (items.isEmpty()) {
                 throw failure;
             }
-            // nobody else would hand out the others; these come again when their lease is over
+            // Deliver the readable items. The others return when their lease expires.
         }
         return items;
     }
 
-    /** What was claimed and never handed out comes again soon, and not when its lease is over. */
+    /** Reads the events. On failure, releases the claims so that they need not wait for their lease to expire. */
     private Found read(List<Claim> got, Map<Long, Line> lines) {
         try {
             return eventCache.of(queue, got);
@@ -282,58 +270,29 @@ public final class ItemClaimer {
         return backoff.pause(items.stream().mapToInt(Claim::attempt).max().orElse(1));
     }
 
-    /**
-     * Removes items that are done.
-     *
-     * @param items which ones
-     * @return what became of them
-     */
+    /** Removes completed items. */
     public Settled acknowledge(List<? extends Item> items) {
         return settle(items, claims::acknowledge);
     }
 
-    /**
-     * Gives items back that did not fail.
-     *
-     * @param items which ones
-     * @param delay how long they wait
-     * @return what became of them
-     */
+    /** Releases items without counting a failure. They become available after the delay. */
     public Settled release(List<? extends Item> items, Duration delay) {
         return settle(items, some -> claims.hold(some, new Holding(false, delay, false, 0, null)));
     }
 
-    /**
-     * Gives items back that failed; they wait as long as the one that was tried most often.
-     *
-     * @param items which ones
-     * @param cause why
-     * @return what became of them
-     */
+    /** Releases failed items. All get the backoff of the item with the most attempts. */
     public Settled fail(List<? extends Item> items, String cause) {
         Duration pause = pauseOf(items.stream().map(item -> mine(item).claim()).toList());
         Holding failed = new Holding(false, pause, true, settings.attempts(), cause);
         return settle(items, some -> claims.hold(some, failed));
     }
 
-    /**
-     * Gives items up.
-     *
-     * @param items which ones
-     * @param cause why
-     * @return what became of them
-     */
+    /** Marks items as dead. */
     Settled kill(List<? extends Item> items, String cause) {
         return settle(items, some -> claims.hold(some, new Holding(false, Duration.ZERO, true, 0, cause)));
     }
 
-    /**
-     * Keeps items for longer.
-     *
-     * @param items which ones
-     * @param lease for how long
-     * @return what became of them
-     */
+    /** Extends the leases of items. */
     public Settled extend(List<? extends Item> items, Duration lease) {
         return divided(items, some -> claims.hold(some, new Holding(true, lease, false, 0, null)));
     }
@@ -369,25 +328,18 @@ public final class ItemClaimer {
 
     private ClaimedItem mine(Item item) {
         if (!(item instanceof ClaimedItem claimed)) {
-            throw new IllegalArgumentException("an item that no queue handed out: " + item);
+            throw new IllegalArgumentException("an item that was not claimed from a queue: " + item);
         }
         if (!claimed.queue().equals(queue)) {
             throw new IllegalArgumentException("queue '" + queue + "' was handed an item of instance "
                     + claimed.tenant() + "/" + FanoutException.oneLine(claimed.instance())
                     + " that was claimed from queue '" + claimed.queue()
-                    + "': settle it there; nothing has become of any of these items");
+                    + "': settle it there; none of these items was changed");
         }
         return claimed;
     }
 
-    /**
-     * Lists the dead items of an instance.
-     *
-     * @param tenant whose instance
-     * @param instance which one
-     * @param limit how many at the most
-     * @return the items
-     */
+    /** Lists the dead items of an instance. */
     public List<Dead> dead(String tenant, String instance, int limit) {
         Optional<Line> line = claims.line(queue, tenant, instance);
         if (line.isEmpty()) {
@@ -407,13 +359,7 @@ public final class ItemClaimer {
         return all;
     }
 
-    /**
-     * Lets the dead items of an instance come again.
-     *
-     * @param tenant whose instance
-     * @param instance which one
-     * @return how many these are
-     */
+    /** Requeues the dead items of an instance, and returns their number. */
     public long requeue(String tenant, String instance) {
         Optional<Line> line = claims.line(queue, tenant, instance);
         long back = line.map(one -> claims.requeue(one.no(), Optional.empty())).orElse(0L);
@@ -421,7 +367,7 @@ public final class ItemClaimer {
         return back;
     }
 
-    /** Tells somebody, from now on, when there may be more to claim. */
+    /** Registers a callback that runs whenever more items may be claimable. */
     void tell(Runnable hungry) {
         waiting.add(hungry);
     }
@@ -430,7 +376,7 @@ public final class ItemClaimer {
         waiting.remove(hungry);
     }
 
-    /** Notes that something was put into lines. */
+    /** Records that items were enqueued, and wakes the consumers. */
     public void filled() {
         backlogScanner.filled();
         depths.filled();

@@ -19,13 +19,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles items on the platform's threads, several at a time, those of one entity one after another. Safe for use by many threads.
- *
- * <p>Where most items are of one tenant, the <em>crowd</em>, those of others overtake them: they have every second turn, and wait for one
- * item of the crowd, not for all of an entity.
- *
- * <p>Nothing is begun whose lease may be over: another consumer may have handled it, and what follows it. And nothing is kept waiting
- * for hands that are all in long calls, since other consumers may be idle.
+ * Runs the handler on platform threads, concurrently across entities and sequentially within an entity. Thread-safe.
+ * <p>If most items belong to one noisy tenant, other tenants' items get priority: they take every second turn, and wait
+ * for one item of the noisy tenant, not for all items of an entity.
+ * <p>An item whose lease may have expired is never started, because another consumer may have handled it and its
+ * successors. Waiting items are released when all threads are in long calls, because other consumers may be idle.
  */
 final class ItemDispatcher {
 
@@ -46,7 +44,7 @@ final class ItemDispatcher {
     private long lastBegun;
     private boolean lastWasLong;
 
-    /** An item, what the handler said of it, and when the call began. */
+    /** An item, its outcome, and when the call began. */
     record Handled(ClaimedItem item, Outcome outcome, long begun) {}
 
     private record Chain(long line, long entity) {}
@@ -59,7 +57,11 @@ final class ItemDispatcher {
         this.done = done;
     }
 
-    /** Takes items to be handled; {@code crowd} is null if there is none. */
+    /**
+     * Queues items for handling.
+     *
+     * @param crowd the noisy tenant, or null if there is none
+     */
     void take(List<Item> items, @Nullable String crowd) {
         Map<Chain, List<ClaimedItem>> chains = new LinkedHashMap<>();
         for (Item item : items) {
@@ -89,7 +91,7 @@ final class ItemDispatcher {
             handle(chain);
         }
         if (isSlow()) {
-            done.run(); // nothing is claimed before a hand is free
+            done.run(); // a slow consumer claims only when a thread is free
         }
     }
 
@@ -102,7 +104,10 @@ final class ItemDispatcher {
         return (overtook ? overtaking : waiting).removeFirst();
     }
 
-    /** What follows an event that is not done goes back, so that the entity's order holds; and so does what is left at the end. */
+    /**
+     * Handles an entity's items in order. Releases the rest after an unacknowledged item, to keep the order, and at
+     * shutdown.
+     */
     private void handle(List<ClaimedItem> chain) {
         boolean stopped = false;
         for (int i = 0; i < chain.size(); i++) {
@@ -134,10 +139,10 @@ final class ItemDispatcher {
         try {
             return Objects.requireNonNull(handler.handle(item), "the handler returned null");
         } catch (Throwable failure) {
-            // an error is an answer, too: whatever it is, the consumer goes on
+            // Even an Error is only an outcome: the consumer continues.
             return Outcome.failed(failure);
         } finally {
-            // the thread is the engine's, which ends by other means
+            // Clear the flag: the engine owns this thread and stops it by other means.
             Thread.interrupted();
             synchronized (this) {
                 lastWasLong = platform.nanoTime() - begun >= LONG_CALL;
@@ -157,12 +162,12 @@ final class ItemDispatcher {
         return !ending && isOwn.test(item);
     }
 
-    /** Begins with nothing more. */
+    /** Starts no further calls. */
     synchronized void end() {
         ending = true;
     }
 
-    /** Answers for what nobody has begun with that it is to come again. */
+    /** Gives every item that has not started the outcome of an immediate retry. */
     synchronized void giveBack() {
         Stream.concat(waiting.stream(), overtaking.stream())
                 .flatMap(List::stream)
@@ -171,12 +176,15 @@ final class ItemDispatcher {
         overtaking.clear();
     }
 
-    /** In how many nanoseconds what waits has waited too long, if no call begins; {@link Long#MAX_VALUE} if nothing waits. */
+    /**
+     * Returns the nanoseconds until waiting items are released unless a call begins; {@link Long#MAX_VALUE} if none
+     * wait.
+     */
     synchronized long stallsIn() {
         return isIdle() ? Long.MAX_VALUE : lastBegun + LONG_CALL - platform.nanoTime();
     }
 
-    /** How many of so many items are worth claiming now. */
+    /** Returns how many of the wanted items to claim now. */
     synchronized int room(int wanted) {
         if (!isIdle()) {
             return 0;
@@ -188,7 +196,7 @@ final class ItemDispatcher {
         return lastWasLong || (isFull() && platform.nanoTime() - lastBegun >= LONG_CALL);
     }
 
-    /** Returns whether nobody would handle more of what there is at once. */
+    /** Returns whether all handler threads are busy. */
     synchronized boolean isFull() {
         return working == concurrency;
     }
@@ -197,7 +205,7 @@ final class ItemDispatcher {
         return waiting.isEmpty() && overtaking.isEmpty();
     }
 
-    /** Returns the crowd, if it is all that waits. */
+    /** Returns the noisy tenant, if only its items are waiting. */
     synchronized Optional<String> crowdAlone() {
         return overtaking.isEmpty() && !waiting.isEmpty() ? Optional.ofNullable(crowd) : Optional.empty();
     }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The items that one consumer has claimed and not settled, and how long they are its own. Safe for use by many threads. */
+/** Tracks the leases of the items that one consumer has claimed and not settled. Thread-safe. */
 final class ItemLeases {
 
     private final Platform platform;
@@ -18,7 +18,7 @@ final class ItemLeases {
     private final Runnable onLeased;
     private final IdentityHashMap<Item, Term> terms = new IdentityHashMap<>();
 
-    /** Counted from before the store was asked, so that it is over here first. */
+    /** Starts before the request to the store, so that the lease expires locally first. */
     private record Term(long since, boolean isLost) {}
 
     ItemLeases(Platform platform, Duration lease, Runnable onLeased) {
@@ -53,13 +53,13 @@ final class ItemLeases {
         return terms.isEmpty();
     }
 
-    /** Whether nobody else can have been given it. */
+    /** Returns whether the lease is certainly still held. */
     synchronized boolean isOwn(Item item) {
         Term term = terms.get(item);
         return term != null && !term.isLost() && platform.nanoTime() - term.since() < lease;
     }
 
-    /** Those of whose lease half is over. */
+    /** Returns the items that have used half their lease. */
     synchronized List<Item> toRenew() {
         long now = platform.nanoTime();
         return terms.entrySet().stream()
@@ -68,7 +68,7 @@ final class ItemLeases {
                 .toList();
     }
 
-    /** In how many nanoseconds there are such; {@link Long#MAX_VALUE} for never. */
+    /** Returns the nanoseconds until the next renewal is due; {@link Long#MAX_VALUE} for never. */
     synchronized long renewsIn() {
         long now = platform.nanoTime();
         return terms.values().stream()
@@ -81,7 +81,7 @@ final class ItemLeases {
         return term.isLost() ? Long.MAX_VALUE : term.since() + lease / 2 - now;
     }
 
-    /** The tenant that has more than half of it. */
+    /** Returns the tenant that has more than half of the items, or null. */
     synchronized @Nullable String crowd() {
         Map<String, Integer> counts = new HashMap<>();
         for (Item item : terms.keySet()) {

@@ -24,9 +24,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the children of this node drive: one for all partitions of a child, for as long as it is the same child.
- *
- * @param <T> the transaction handle of the store
+ * Caches one {@link ChildRuntime} per child, shared by its partitions until the child's declaration, attachment or
+ * incarnation changes.
  */
 final class ChildRuntimes<T> {
 
@@ -40,7 +39,7 @@ final class ChildRuntimes<T> {
 
     private record Driven<T>(LeaseResources.Child<T> child, ChildRuntime<T> childRuntime) {
 
-        /** Partitions share it. */
+        /** Ignores the partition, because all partitions share the runtime. */
         boolean drives(LeaseResources.Child<T> other) {
             return child.spec() == other.spec()
                     && child.attachment().equals(other.attachment())
@@ -49,14 +48,11 @@ final class ChildRuntimes<T> {
     }
 
     /**
-     * None yet.
+     * Creates an empty cache.
      *
-     * @param store the store
-     * @param engineConfig what is declared
-     * @param childRegistry the children that this process can run
-     * @param layout what was seen last of streams
-     * @param appended hears of rows that a child has put into the outbox
-     * @param strange hears of an instance whose filter function this process lacks
+     * @param layout supplies the latest layout
+     * @param appended called when a child has written rows to the outbox
+     * @param strange called when an instance uses a filter function that is not registered in this process
      */
     ChildRuntimes(
             Store<T> store,
@@ -81,7 +77,7 @@ final class ChildRuntimes<T> {
                 .childRuntime();
     }
 
-    /** Forgets all drives, and the queue subscriptions that they have cached. */
+    /** Drops all runtimes and the queue subscriptions that they have cached. */
     void clear() {
         drives.clear();
     }
@@ -104,7 +100,7 @@ final class ChildRuntimes<T> {
                 InterceptedCalls.child(engineConfig.interceptors(), copy, true));
     }
 
-    /** What a child publishes is in the outbox when the step is written: the relay here need not be told by the database. */
+    /** Forwarded events reach the outbox with the checkpoint, so the local relay is woken without a notification. */
     private @Nullable StreamForwarding streamForwarding(ChildSpec<T> spec) {
         String target = spec.target();
         return target == null

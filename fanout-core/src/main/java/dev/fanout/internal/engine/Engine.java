@@ -36,24 +36,24 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One engine on one store: opens the store, at once or as soon as the database is there, and runs a node when asked to.
+ * Controls the lifecycle of one engine: opens the store as soon as the database is reachable, and runs a node on
+ * request.
+ * <p>States: built (appends only) → started (appends and delivers) → built again, or closed. While the database is
+ * unreachable, the engine retries in the background and does not block the application.
  *
- * <p>States: built (appends) → started (appends and runs) → built again, or closed. While the database can't be reached the engine waits
- * and the host goes on.
- *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public final class Engine<T> {
 
     private static final SafeLogger LOG = SafeLogger.of(Engine.class);
 
-    /** How long building waits for a database that answers, and may have a schema to bring up. */
+    /** How long the constructor waits for the store to open, including schema migration. */
     private static final Duration OPEN = Duration.ofSeconds(30);
 
-    /** How long starting waits for an answer. */
+    /** How long {@link #start()} waits for the database. */
     private static final Duration START = Duration.ofSeconds(10);
 
-    /** What giving leases back may take beyond the time that closing was given. */
+    /** Extra time for releasing leases, beyond the close timeout. */
     static final Duration PARTING = Duration.ofSeconds(1);
 
     private final Store<T> store;
@@ -76,11 +76,9 @@ public final class Engine<T> {
     private @Nullable CompletableFuture<Boolean> closing;
 
     /**
-     * Makes an engine, and opens the store if the database is there.
+     * Creates an engine, and opens the store if the database is reachable.
      *
-     * @param store the store
-     * @param engineConfig what it is made of
-     * @throws StartRefusedException if another engine has the store, or the declarations don't fit the database
+     * @throws StartRefusedException if another engine uses the store, or the declarations conflict with the database
      */
     public Engine(Store<T> store, EngineConfig<T> engineConfig) {
         store.take();
@@ -125,7 +123,7 @@ public final class Engine<T> {
         try {
             attempt(this::open, OPEN);
         } catch (RuntimeException refused) {
-            // nobody gets an engine to close
+            // The caller gets no engine to close.
             platform.shutdown(Duration.ZERO);
             store.close();
             throw refused;
@@ -133,8 +131,8 @@ public final class Engine<T> {
     }
 
     /**
-     * Tries once, and in the background from then on if the database can't be reached. One that is silent, or a pool that
-     * waits for it, keeps nobody for longer than it has patience: the attempt goes on alone.
+     * Runs the action once, and retries in the background if the database is unreachable. An unresponsive database or
+     * pool blocks the caller for at most {@code patience}; the attempt then continues in the background.
      */
     private void attempt(Runnable action, Duration patience) {
         CompletableFuture<Boolean> attempt = AsyncCalls.begin(platform, () -> {
@@ -166,7 +164,7 @@ public final class Engine<T> {
         consumers.opened();
     }
 
-    /** Opens the store in the background, then starts what was asked for meanwhile. */
+    /** Opens the store in the background, then starts the node if a start was requested meanwhile. */
     private final class Opening implements Worker {
 
         @Override
@@ -190,9 +188,9 @@ public final class Engine<T> {
     }
 
     /**
-     * Runs relays and cursors from now on; as soon as the database is there, if it isn't.
+     * Starts relays and cursors, immediately or as soon as the database is reachable.
      *
-     * @throws StartRefusedException if the store refused to open in the meantime, or this process may not run
+     * @throws StartRefusedException if the store has refused to open meanwhile, or this process may not run a node
      */
     public void start() {
         if (begins()) {
@@ -222,7 +220,10 @@ public final class Engine<T> {
         started = false;
     }
 
-    /** MUST ask the store outside the lock: whoever closes needs the lock, and does not wait for a silent database. */
+    /**
+     * MUST query the store outside the lock: {@link #close} needs the lock and must not wait for an unresponsive
+     * database.
+     */
     private void runIfDue() {
         if (isDue()) {
             store.checkMayRun();
@@ -262,11 +263,12 @@ public final class Engine<T> {
     }
 
     /**
-     * Stops the node and keeps the engine open. A {@link #start()} during this call takes effect when the node has stopped.
+     * Stops the node and keeps the engine open. A {@link #start()} during this call takes effect when the node has
+     * stopped.
      *
-     * @param timeout how long running steps may take
-     * @return whether all had ended in time
-     * @throws IllegalStateException if it is called on an engine thread
+     * @param timeout how long to wait for running steps
+     * @return whether all steps ended in time
+     * @throws IllegalStateException if called on an engine thread
      */
     public boolean stop(Duration timeout) {
         requireOutside("stop");
@@ -301,17 +303,17 @@ public final class Engine<T> {
         if (platform.isInside()) {
             throw new IllegalStateException(method
                     + "() was called by code that the engine is calling (a projection, a filter"
-                    + " or a listener), and would wait for itself: call it on a thread of the application's");
+                    + " or a listener), and would wait for itself: call it on an application thread");
         }
     }
 
     /**
-     * Stops everything, in order: no new work, running steps to their end, leases back, connections, threads. Whoever comes
-     * second waits for the first.
+     * Shuts down in order: stops taking work, awaits running steps, releases leases, then closes connections and
+     * threads. A second caller waits for the first.
      *
-     * @param timeout how long running steps may take
-     * @return whether all had ended in time
-     * @throws IllegalStateException if it is called from within
+     * @param timeout how long to wait for running steps
+     * @return whether all steps ended in time
+     * @throws IllegalStateException if called on an engine thread
      */
     public boolean close(Duration timeout) {
         requireOutside("close");
@@ -337,10 +339,11 @@ public final class Engine<T> {
     }
 
     private boolean closeBy(long deadline) {
-        // nobody makes one any more
+        // No node can be created from here on.
         LocalNode<T> node = running;
         Future<Void> opener = opening.stop();
-        // MUST NOT wait for them first: the node would take new work meanwhile, and have no time left to hand over
+        // MUST NOT await the consumers first: the node would take new work meanwhile, and have no time left to release
+        // its leases.
         consumers.end();
         boolean inTime = node == null || node.stop(deadline, store.wakes()::stop);
         inTime &= consumers.stop(deadline);
@@ -356,12 +359,9 @@ public final class Engine<T> {
     }
 
     /**
-     * Returns where events go, read through the application's transaction where the store is not open yet.
+     * Returns the routes for a batch. Reads them through the application's transaction if the store is not open yet.
      *
-     * @param tx the application's transaction
-     * @param batch what is to be appended
-     * @return the routes
-     * @throws dev.fanout.FanoutException if they can't be known yet
+     * @throws dev.fanout.FanoutException if the routes cannot be determined yet
      */
     public Routes routes(T tx, List<Append> batch) {
         StartRefusedException refused = refusal;
@@ -371,22 +371,22 @@ public final class Engine<T> {
         return layoutCache.routes(tx, running, batch);
     }
 
-    /** {@return the layout, or empty before the store was opened} */
+    /** Returns the layout, or empty before the store is open. */
     public Optional<Layout> layout() {
         return layoutCache.now(running);
     }
 
-    /** {@return the declarations} */
     public ChildRegistry<T> childRegistry() {
         return childRegistry;
     }
 
     /**
-     * Drops everything that this process has cached of stored data: the layout and routes, claimed events, queue lines, and the
-     * node's workers with their log batches, gates and queue subscriptions. Does not wait for running deliveries.
-     *
+     * Drops everything that this process has cached of stored data: the layout and routes, claimed events, instance
+     * queues, and the node's workers with their log batches, gates and queue subscriptions. Does not wait for running
+     * deliveries.
      * <p>Other processes learn of a restore from the database: a node from its survey, a consumer from its next claim
-     * ({@link dev.fanout.spi.Claims#generation()}), and a process that only appends from its periodic read of the layout.
+     * ({@link dev.fanout.spi.Claims#generation()}), and a process that only appends from its periodic read of the
+     * layout.
      */
     public void invalidateCaches() {
         layoutCache.invalidate();
@@ -417,7 +417,7 @@ public final class Engine<T> {
         }
     }
 
-    /** Tells this node that children came or went. */
+    /** Notifies the local node that children have changed. */
     public void changed() {
         layoutCache.outdated();
         LocalNode<T> node = running;
@@ -427,11 +427,10 @@ public final class Engine<T> {
     }
 
     /**
-     * Returns the store.
+     * Returns the open store.
      *
-     * @return the store, which has been opened
-     * @throws StoreUnavailableException if it has not
-     * @throws ClosedException if the engine is closed, or closing
+     * @throws StoreUnavailableException if the store is not open yet
+     * @throws ClosedException if the engine is closed or closing
      */
     public Store<T> requireOpen() {
         checkNotClosed();
@@ -452,9 +451,9 @@ public final class Engine<T> {
     }
 
     /**
-     * Tells this process's relay that it will soon find rows, or that it does.
+     * Wakes the local relays after an append.
      *
-     * @param committed whether they are known to be committed
+     * @param committed true if the rows are known to be committed, false if the commit is still to come
      */
     public void appended(boolean committed) {
         LocalNode<T> node = running;
@@ -468,23 +467,21 @@ public final class Engine<T> {
         }
     }
 
-    /** {@return how far everything is at this moment} */
+    /** Reads the current lag of all lanes and children. */
     public Status status() {
         requireOpen();
         return lagMonitor.read();
     }
 
-    /** {@return what this process can run} */
     public NodeCapabilities nodeCapabilities() {
         return nodeCapabilities;
     }
 
-    /** {@return whether it takes part in publishing and delivering} */
+    /** Returns whether this process runs a node, and so publishes and delivers events. */
     public boolean isRunning() {
         return running != null;
     }
 
-    /** {@return what works off queues here} */
     public Consumers consumers() {
         return consumers;
     }
@@ -493,12 +490,10 @@ public final class Engine<T> {
         return notificationRouter;
     }
 
-    /** {@return the store} */
     public Store<T> store() {
         return store;
     }
 
-    /** {@return the parts} */
     public EngineConfig<T> engineConfig() {
         return engineConfig;
     }

@@ -32,9 +32,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects declarations and checks them against each other.
+ * Collects declarations and validates them against each other.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public final class EngineBuilder<T> {
 
@@ -52,20 +52,10 @@ public final class EngineBuilder<T> {
     private FanoutListener listener = new FanoutListener() {};
     private @Nullable String nodeName;
 
-    /**
-     * Begins.
-     *
-     * @param store the store
-     */
     public EngineBuilder(Store<T> store) {
         this.store = store;
     }
 
-    /**
-     * Adds a stream.
-     *
-     * @param stream the stream
-     */
     public void add(StreamSpec stream) {
         StreamSpec other = streams.putIfAbsent(stream.name(), stream);
         if (other != null) {
@@ -74,113 +64,61 @@ public final class EngineBuilder<T> {
         }
     }
 
-    /**
-     * Adds a child.
-     *
-     * @param child the child
-     */
     public void add(ChildSpec<T> child) {
         checkComplete(child);
         if (children.putIfAbsent(child.name(), child) != null) {
             throw new StartRefusedException("two children are named '" + child.name()
-                    + "': the cursor is kept under the name, so each needs its own");
+                    + "': the cursor is stored under the name, so names must be unique");
         }
     }
 
-    /**
-     * Registers a filter function.
-     *
-     * @param name its name
-     * @param passes the function
-     */
+    /** Registers a named filter function for children. */
     public void filter(String name, Predicate<Event> passes) {
         if (filters.putIfAbsent(name, passes) != null) {
             throw new StartRefusedException("two filter functions are named '" + name
-                    + "': children say by name which one they mean, so each needs its own");
+                    + "': children refer to them by name, so names must be unique");
         }
     }
 
-    /**
-     * Registers what makes filter functions of queues' instances.
-     *
-     * @param name its name
-     * @param maker makes a function from an instance's config
-     */
+    /** Registers a named factory that creates a queue instance's filter function from the instance's config. */
     public void instanceFilter(String name, Function<Payload, Predicate<Event>> maker) {
         if (instanceFilters.putIfAbsent(name, maker) != null) {
             throw new StartRefusedException("two instance filters are named '" + name
-                    + "': instances say by name which one they mean, so each needs its own");
+                    + "': instances refer to them by name, so names must be unique");
         }
     }
 
-    /**
-     * Sets the numbers.
-     *
-     * @param value the numbers
-     */
     public void settings(Settings value) {
         settings = value;
     }
 
-    /**
-     * Sets what is late, and what is stuck.
-     *
-     * @param value the limits
-     */
     public void lagLimits(LagLimits value) {
         lagLimits = value;
     }
 
-    /**
-     * Sets the codec.
-     *
-     * @param value the codec
-     */
     public void codec(Codec value) {
         codec = value;
     }
 
-    /**
-     * Sets the listener.
-     *
-     * @param value the listener
-     */
+    /** Sets the primary listener, replacing the previous one. */
     public void listener(FanoutListener value) {
         listener = value;
     }
 
-    /**
-     * Adds a listener.
-     *
-     * @param value the listener
-     */
+    /** Adds a listener in addition to the primary one. */
     public void addListener(FanoutListener value) {
         addedListeners.add(value);
     }
 
-    /**
-     * Adds an interceptor.
-     *
-     * @param value the interceptor
-     */
     public void interceptor(FanoutInterceptor value) {
         interceptors.add(value);
     }
 
-    /**
-     * Sets the node's name.
-     *
-     * @param value the name
-     */
     public void nodeName(String value) {
         nodeName = value;
     }
 
-    /**
-     * Checks everything and makes the engine.
-     *
-     * @return the engine
-     */
+    /** Validates all declarations and creates the engine. */
     public Engine<T> build() {
         children.values().forEach(child -> ChildValidator.check(child, streams.values()));
         children.values().forEach(this::checkRetention);
@@ -210,18 +148,17 @@ public final class EngineBuilder<T> {
     }
 
     /**
-     * Checks that a child says all that it must.
+     * Checks that a child declares its kind and its stream.
      *
-     * @param child the child
-     * @throws StartRefusedException if it does not
+     * @throws StartRefusedException if either is missing
      */
     public static void checkComplete(ChildSpec<?> child) {
         if (child.kind() == null) {
-            throw new StartRefusedException("child '" + child.name() + "' drives nothing: give it a projection(..),"
+            throw new StartRefusedException("child '" + child.name() + "' has no destination: give it a projection(..),"
                     + " selfGated(..), transactional(..), stream(..) or queue()");
         }
         if (child.stream() == null) {
-            throw new StartRefusedException("child '" + child.name() + "' hangs on no stream: name one with of(..)");
+            throw new StartRefusedException("child '" + child.name() + "' has no source stream: name one with of(..)");
         }
     }
 

@@ -107,7 +107,7 @@ public final class InterceptedCalls {
                             : projection)
                     .getClass();
         } catch (Exception unopened) {
-            // The copy's own batch method tries again, and reports the failure.
+            // The generation's own batch method tries again, and reports the failure.
             return projection.getClass();
         }
     }

@@ -20,10 +20,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an engine knows of streams and children: from its node, which sees it every second, or else read again when it is
- * older than that. Safe for use by many threads.
- *
- * @param <T> the transaction handle of the store
+ * Caches the layout of streams and children, and the append routes derived from it. A running node refreshes the layout
+ * every second; without a node, the cache reloads a layout older than that. Thread-safe.
  */
 final class LayoutCache<T> {
 
@@ -31,7 +29,7 @@ final class LayoutCache<T> {
 
     private static final long FRESH = TimeUnit.SECONDS.toNanos(1);
 
-    /** How old routes may be where no node keeps them fresh. */
+    /** Maximum age of the routes in a process without a node. */
     private static final long NAMED = TimeUnit.SECONDS.toNanos(10);
 
     private final Store<T> store;
@@ -53,7 +51,7 @@ final class LayoutCache<T> {
         this.platform = store.platform();
     }
 
-    /** Takes in what opening the store has found. */
+    /** Stores the layout that opening the store returned. */
     void opened(Layout layout) {
         routes = Routes.of(engineConfig.streams(), layout);
         routesAt = platform.nanoTime();
@@ -65,7 +63,7 @@ final class LayoutCache<T> {
         return known != null;
     }
 
-    /** Makes the next question read again. */
+    /** Forces the next lookup to reload the layout. */
     void outdated() {
         Known now = known;
         if (now != null) {
@@ -73,14 +71,14 @@ final class LayoutCache<T> {
         }
     }
 
-    /** Makes the next question read the layout again, and the next append refresh the routes. */
+    /** Forces the next lookup to reload the layout, and the next append to refresh the routes. */
     void invalidate() {
         outdated();
         routesAt = platform.nanoTime() - NAMED - 1;
         refreshedAt = routesAt;
     }
 
-    /** The layout, empty before the store was opened. May ask the store. */
+    /** Returns the layout, or empty before the store is open. May query the store. */
     Optional<Layout> now(@Nullable LocalNode<T> node) {
         return node != null
                 ? Optional.of(node.layout())
@@ -98,10 +96,11 @@ final class LayoutCache<T> {
     }
 
     /**
-     * Where events go, read through the application's transaction where the store is not open yet. A stream that is named may
-     * have got a parent since, and takes no appends then: a node sees it within a second; a process that only appends asks
-     * now and then in the append's own transaction, since it has no other that it may use. Appends by entity type trigger a read
-     * in the background instead, which finds streams whose numbers a restore has changed.
+     * Returns the routes, read through the application's transaction if the store is not open yet.
+     * <p>A stream that an append names may have gained a parent, and then accepts no appends. A node detects this
+     * within a second. A process that only appends checks periodically in the append's own transaction, the only one
+     * that it may use. Appends by entity type trigger a background read instead, which finds streams that a restore has
+     * renumbered.
      */
     Routes routes(T tx, @Nullable LocalNode<T> node, List<Append> batch) {
         Routes last = routes;
@@ -130,7 +129,7 @@ final class LayoutCache<T> {
         return batch.stream().anyMatch(append -> !append.streams().isEmpty());
     }
 
-    /** Where they can't be read, the append itself says why, or goes where it would have gone. */
+    /** Keeps the previous routes if the read fails. The append then reports the error itself, or uses those routes. */
     private Routes again(T tx, Routes last) {
         try {
             return anew(through(tx));
@@ -169,8 +168,8 @@ final class LayoutCache<T> {
     private synchronized void tell(Set<String> now) {
         if (!now.isEmpty() && !now.equals(deleted)) {
             LOG.warn(
-                    "streams={} are declared here and were deleted: what is appended to them is kept as history and reaches no"
-                            + " child; take them out of the declarations",
+                    "streams={} are declared here and were deleted: events appended to them are kept as history and reach no"
+                            + " child; remove the streams from the declarations",
                     now);
         }
         deleted = now;
@@ -180,8 +179,8 @@ final class LayoutCache<T> {
         return store.appends()
                 .layout(tx)
                 .orElseThrow(() -> new StoreUnavailableException(
-                        "the database was not there when fanout was built, and its schema has not been opened since;"
-                                + " it is being tried again in the background",
+                        "the database was unreachable when fanout was built, and its schema has not been opened since;"
+                                + " fanout retries in the background",
                         null));
     }
 }

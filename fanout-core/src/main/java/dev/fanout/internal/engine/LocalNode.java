@@ -46,9 +46,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The running half of an engine: this node's heartbeat, its reconciler, and the relays and cursors that it owns.
- *
- * @param <T> the transaction handle of the store
+ * Runs this process's part of the cluster: the heartbeat, the reconciler, and the workers whose leases the node holds.
  */
 final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
@@ -157,7 +155,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         monitoring.signal();
     }
 
-    /** Returns whether everything has ended by that moment. The first caller stops the node, and later callers wait for it. */
+    /**
+     * Returns whether all workers ended by the deadline. The first caller stops the node, and later callers wait for
+     * it.
+     */
     boolean stop(long deadline, Runnable stopListening) {
         if (stopRequested.getAndSet(true)) {
             return platform.await(stopped, Math.max(0, deadline - platform.nanoTime())) && stopped.getNow(false);
@@ -181,12 +182,12 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         reconciling.signal();
     }
 
-    /** What was seen last of streams and children. */
+    /** Returns the layout as of the last survey. */
     Layout layout() {
         return leaseResources.layout();
     }
 
-    /** Children were attached or detached, or this process can run more of them. */
+    /** Triggers a heartbeat and a reconciliation after the children or this node's capabilities have changed. */
     void changed() {
         heartbeat.signal();
         reconcileSoon();
@@ -206,7 +207,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         localRelays.hinted();
     }
 
-    /** Whether a child's partition is this node's. */
+    /** Returns whether this node owns a child's partition. */
     boolean runs(String child, int partition) {
         return cursors.containsKey(LeaseResources.child(child, partition));
     }
@@ -238,7 +239,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             worker.doubt();
             worker.trust(true);
         }
-        // nobody notified: whatever was missed meanwhile is looked for
+        // Poll for whatever was missed while the LISTEN connection was down.
         appended(WakeSource.POLL);
         logCache.allGrown();
         reconcileSoon();
@@ -311,18 +312,18 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 rebuilds.before(worker, lease, child, childRuntime, cursorContext, this::layout),
                 outageTracker);
         handle.workerRunner = workerRunner;
-        // after it can be found: it must not miss a change
+        // Register the worker before reading the flag, so that it cannot miss a change.
         cursors.put(lease.resource(), worker);
         worker.trust(listening);
         if (!listening) {
-            // it may stand behind records in memory that a crash has undone: what it reads MUST NOT be joined to those
+            // The cache may hold records that a crash has undone. New reads MUST NOT be joined to those.
             worker.doubt();
         }
         logCache.add(worker);
         return workerRunner;
     }
 
-    /** Ties the knot between a worker that asks for steps and the activity that runs it. */
+    /** Breaks the construction cycle between a worker and the runner that it signals. */
     private static final class Handle {
         private volatile @Nullable WorkerRunner workerRunner;
 
@@ -352,7 +353,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             cleans = false;
         }
         if (localRelays.remove(lease.resource())) {
-            // the next relay of the lane can't hold it, and so never sleeps, while this node still does
+            // While this node holds the lane's wake lock, the next relay cannot take it and never sleeps.
             store.wakes().letGo(LeaseResources.laneOf(lease.resource()));
         }
         CursorWorker<T> worker = cursors.remove(lease.resource());
@@ -369,8 +370,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         if (stale.getAndSet(false)) {
             reconciler.replaceWorkers();
             childRuntimes.clear();
-            // MUST be before anything begins: at a place that the log gives anew, memory has what was there in the life
-            // before
+            // MUST precede starting any worker: the log reuses positions after a restore, and the old cache holds the
+            // previous incarnation's records there.
             logCache = new LogCache(engineConfig.settings());
             cursorContext = cursorContext(logCache);
         }
@@ -381,10 +382,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         }
         engineConfig.memoryBudget().divideAmong(leaseResources.cursors());
         declarationDriftMonitor.compare(survey.layout(), childRegistry.names());
-        if (!membership.isWithdrawn()) { // or it would wake somebody for its own closing
+        if (!membership.isWithdrawn()) { // a node must not raise an alert for its own shutdown
             unownedChildMonitor.compare(survey.layout(), alive, platform.nanoTime());
         }
-        if (nodeCapabilities.lacksAny()) { // perhaps the whole queue waits until an instance is changed
+        if (nodeCapabilities.lacksAny()) { // the whole queue may be waiting for an instance to change
             lookAtAbilities();
         }
         for (CursorWorker<T> worker : cursors.values()) {
@@ -398,7 +399,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         survey.heads().forEach(logCache::grown);
     }
 
-    /** Most of it on the node that also removes old records, so that not all of them look for the same. */
+    /**
+     * Runs periodic housekeeping. Only the owner of the retention lease cleans up, so that nodes do not repeat the
+     * work.
+     */
     @Override
     public void sweep() {
         lookAtAbilities();
@@ -409,12 +413,12 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         restoreDetector.sweep();
         Swept swept = store.attachments().sweep(SWEPT_AT_ONCE);
         if (swept.rows() > 0) {
-            LOG.info("swept rows={} that belonged to no attachment any more", swept.rows());
+            LOG.info("swept rows={} that no longer belonged to any attachment", swept.rows());
         }
         if (swept.records() > 0) {
             LOG.warn(
-                    "removed records={} that were published to a deleted stream: some process still appends to it; what it"
-                            + " appended is in the history and reached no child",
+                    "removed records={} that were published to a deleted stream: some process still appends to it; those"
+                            + " events are in the history and reached no child",
                     swept.records());
         }
     }

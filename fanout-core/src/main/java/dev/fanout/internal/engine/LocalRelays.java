@@ -8,7 +8,7 @@ import dev.fanout.internal.runtime.WorkerRunner;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The relays that this node runs, by the lanes that they own, and the way to tell them of rows. Safe for use by many threads. */
+/** Tracks this node's relays by lane, and wakes them when rows are appended. Thread-safe. */
 final class LocalRelays {
 
     private final Map<String, Relay> relays = new ConcurrentHashMap<>();
@@ -30,7 +30,7 @@ final class LocalRelays {
         relays.put(resource, new Relay(worker, workerRunner));
     }
 
-    /** Returns whether there was one. */
+    /** Returns whether the resource had a relay. */
     boolean remove(String resource) {
         Relay relay = relays.remove(resource);
         if (relay != null) {
@@ -39,12 +39,12 @@ final class LocalRelays {
         return relay != null;
     }
 
-    /** Rows were committed, in any lane. */
+    /** Wakes all relays after a commit in an unknown lane. */
     void notified(WakeSource source) {
         relays.values().forEach(relay -> relay.notified(source));
     }
 
-    /** Rows were committed in a lane. */
+    /** Wakes the relay of a lane after a commit. */
     void notified(int lane, WakeSource source) {
         Relay relay = relays.get(LeaseResources.lane(lane));
         if (relay != null) {
@@ -52,7 +52,7 @@ final class LocalRelays {
         }
     }
 
-    /** Rows will soon be committed. */
+    /** Schedules a poll for rows that are about to be committed. */
     void hinted() {
         relays.values().forEach(Relay::hinted);
     }

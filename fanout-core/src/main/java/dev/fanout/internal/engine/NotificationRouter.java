@@ -14,8 +14,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a process hears, from the first reason to listen to its end. A node is one, and is handed everything; another is somebody who
- * waits for a child that runs elsewhere: a process that only appends listens from then on, for answers alone.
+ * Routes database notifications to the local node and to threads in {@code awaitApplied}. Starts listening on first
+ * use: when a node starts, or when a caller waits for a child that runs in another process. A process that only appends
+ * then listens for responses only.
  */
 public final class NotificationRouter implements Wakes.Hearer {
 
@@ -35,22 +36,23 @@ public final class NotificationRouter implements Wakes.Hearer {
         this.remoteWaits = new RemoteWaits(waiterRegistry, wakes, platform);
     }
 
-    /** Who waits here. */
     public WaiterRegistry waiterRegistry() {
         return waiterRegistry;
     }
 
-    /** What is asked about a child: each has its own, for one whose filter hangs must not keep the others from being asked about. */
+    /**
+     * Returns a child's limiter. Each child has its own, so that a hanging filter does not block probes for other
+     * children.
+     */
     public ProbeLimiter probeLimiter(String child) {
         return questions.computeIfAbsent(child, any -> new ProbeLimiter(platform));
     }
 
-    /** The way to owners elsewhere. */
     public RemoteWaits remoteWaits() {
         return remoteWaits;
     }
 
-    /** Begins to listen where that has not begun, and says whether anything is heard by now. */
+    /** Starts listening if necessary, and returns whether the LISTEN connection is up. */
     public boolean listen() {
         if (!connected) {
             begin();
@@ -65,12 +67,12 @@ public final class NotificationRouter implements Wakes.Hearer {
         }
     }
 
-    /** Whether the connection was lost or refused, and has not been made since. */
+    /** Returns whether the LISTEN connection was lost or refused, and has not been established since. */
     boolean isLost() {
         return lost;
     }
 
-    /** Hands everything to a node from now on. */
+    /** Starts routing notifications to a node. */
     synchronized void handTo(LocalNode<?> running) {
         node = running;
         if (connected) {
@@ -84,7 +86,7 @@ public final class NotificationRouter implements Wakes.Hearer {
         node = null;
     }
 
-    /** Whether a child's partition is this process's. */
+    /** Returns whether this process owns a child's partition. */
     public boolean runs(String child, int partition) {
         LocalNode<?> running = node;
         return running != null && running.runs(child, partition);

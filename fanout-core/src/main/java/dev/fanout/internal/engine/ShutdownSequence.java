@@ -9,7 +9,7 @@ import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.spi.Platform;
 import java.util.concurrent.Future;
 
-/** The order in which a node ends: its children, its other workers, its leases, and last its heartbeat. */
+/** Stops a node in order: its children, its other workers, its leases, and last its heartbeat. */
 record ShutdownSequence(
         Platform platform,
         Runnable stopListening,
@@ -22,9 +22,10 @@ record ShutdownSequence(
     private static final SafeLogger LOG = SafeLogger.of(ShutdownSequence.class);
 
     /**
-     * Ends by a moment, and by {@link Engine#PARTING} from the end of the steps where there is less time left for goodbyes.
-     * MUST end the heartbeat last: a lease that is not renewed while its worker still acts gets a second owner. A node
-     * with a handler that does not end in time does not leave: others wait for the rest of its lease.
+     * Stops the node by a deadline. Releasing leases and leaving get at least {@link Engine#PARTING} after the last
+     * step.
+     * <p>MUST stop the heartbeat last: a lease that expires while its worker still runs gets a second owner. If a
+     * handler does not end in time, the node does not leave, and other nodes wait for its lease to expire.
      */
     boolean by(long deadline) {
         handOverChildren(deadline - Engine.PARTING.toNanos());
@@ -43,8 +44,9 @@ record ShutdownSequence(
     }
 
     /**
-     * Nobody else waits for a call that takes long. The node says that it can run no child, so that each partition is placed
-     * elsewhere and released as its worker ends. Lanes are placed on whoever lives, so it goes on relaying meanwhile.
+     * Keeps one slow call from delaying the failover of other partitions. The node advertises that it can run no child,
+     * so each partition is placed elsewhere and released as its worker ends. Any live node can own lanes, so this one
+     * keeps relaying meanwhile.
      */
     private void handOverChildren(long deadline) {
         Future<?> calls = reconciler.stopChildren();
@@ -59,7 +61,7 @@ record ShutdownSequence(
         return platform.await(end, Math.max(0, deadline - platform.nanoTime()));
     }
 
-    /** What may block in the store is left behind when time is over. */
+    /** Runs a store call that may block on another thread, and abandons it at the deadline. */
     private boolean aside(String what, Runnable action, long deadline) {
         Future<?> end = AsyncCalls.begin(platform, () -> {
             quietly(what, action);
@@ -73,7 +75,7 @@ record ShutdownSequence(
             action.run();
         } catch (RuntimeException failure) {
             LOG.info(
-                    "could not {} while stopping, others wait for the lease to run out cause={}",
+                    "could not {} while stopping, other nodes wait for the lease to expire cause={}",
                     what,
                     failure.toString());
         }

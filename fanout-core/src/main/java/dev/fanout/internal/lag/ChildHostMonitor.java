@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Finds the attached children that no live node can run, from successive readings and this process's monotonic clock. It
- * needs no running node, so a process that only appends comes to the same result. Not safe for use by many threads.
+ * Finds the attached children that no live node can run, from successive readings and this process's monotonic clock.
+ * It needs no running node, so a process that only appends gets the same result. Not thread-safe.
  */
 final class ChildHostMonitor {
 

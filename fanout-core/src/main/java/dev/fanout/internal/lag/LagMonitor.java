@@ -32,23 +32,24 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reads how far everything is, and judges each lag by what was read before. Whoever asks gets an answer ({@link #read}); on a running
- * node it asks by itself, and tells once per change what has become of a lag. Each node judges everything, and not only what it runs: who
- * stands still can't say so.
- *
- * <p>Two things are told apart. A lag is work that waits: a child's, against the head of its own partition. A relay's sign of life is that
- * it looks, with or without work: one that has nothing to do is well, and one whose loop has ended is not, long before anybody appends.
- *
- * <p>Safe for use by many threads.
+ * Reads the lag of all lanes and children, and classifies each against earlier readings. {@link #read} works on demand
+ * in any process. A running node also polls, and notifies the listener once per change of state. Every node monitors
+ * all resources, not only its own, because a stalled node cannot report itself.
+ * <p>Lag and liveness are separate. Lag is pending work, measured for a child against the head of its partition. A
+ * relay is alive if it polls, with or without work: an idle relay is healthy, and a dead one is detected before the
+ * next append.
+ * <p>Thread-safe.
  */
 public final class LagMonitor implements Worker {
 
     private static final SafeLogger LOG = SafeLogger.of(LagMonitor.class);
 
-    /** Seldom enough to cost an idle engine next to nothing, and three times within the time that something may be late. */
+    /**
+     * Keeps an idle engine's cost negligible. The interval is shorter if needed to poll three times per late threshold.
+     */
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(10);
 
-    /** How many of those that are stuck a line of the log names; the status has all. */
+    /** How many stuck resources a log message names; the status lists all. */
     private static final int NAMED = 5;
 
     private final Distances distances;
@@ -68,21 +69,15 @@ public final class LagMonitor implements Worker {
     private final Map<String, State> told = new HashMap<>();
     private final Map<String, Stand> stands = new HashMap<>();
 
-    /** Where a cursor that has something before it stands, and since when at least. */
+    /** The position of a cursor with pending events, and when it was first seen there. */
     private record Stand(long position, long since) {}
 
     /**
-     * Makes a monitor that has seen nothing.
+     * Creates a monitor without readings.
      *
-     * @param distances what to read
-     * @param known whether a child is this process's business
-     * @param cutOff whether this process lacks the connection that it listens on
-     * @param limits what is late, and what is stuck
-     * @param settings how often relays look and nodes tell of it
-     * @param platform the clock
-     * @param listener who hears of changes
+     * @param known whether this process declares a child
+     * @param cutOff whether this process has lost its LISTEN connection
      * @param warnings the throttle whose summaries the monitor flushes
-     * @param starvationPublisher the reports of starved consumers
      */
     public LagMonitor(
             Distances distances,
@@ -112,12 +107,12 @@ public final class LagMonitor implements Worker {
                 .toNanos();
     }
 
-    /** {@return where failures are noted that others should see} */
+    /** Returns the buffer of failures that this monitor stores for other processes. */
     public RecentFailures recentFailures() {
         return recentFailures;
     }
 
-    /** Forgets earlier readings, so that the time for which the node was stopped does not count as a stall. */
+    /** Discards earlier readings, so that the time for which the node was stopped does not count as a stall. */
     public synchronized void reset() {
         trends.clear();
         signs.clear();
@@ -131,8 +126,7 @@ public final class LagMonitor implements Worker {
     }
 
     /**
-     * Outages are told by those who work: one who only looks now and then would notice their end late, and keep it from being
-     * told.
+     * Leaves reporting outages to the other workers: this one polls rarely, and would delay the report of a recovery.
      */
     @Override
     public NextStep step() {
@@ -169,11 +163,11 @@ public final class LagMonitor implements Worker {
             }
             listener.lagChanged(resource, lag);
         });
-        warn("nobody works on them, or too slowly: stuck={} {}", stuck);
+        warn("stalled or too slow: stuck={} {}", stuck);
         warn("no longer stuck={} {}", moving);
     }
 
-    /** What is no more is late no more: whoever was told of it would wait for its end for ever. */
+    /** Reports OK for late resources that no longer exist, or the listener would never see their lag end. */
     private void tellOver(Set<String> there) {
         told.forEach((resource, state) -> {
             if (state != State.OK && !there.contains(resource)) {
@@ -183,7 +177,7 @@ public final class LagMonitor implements Worker {
         told.keySet().retainAll(there);
     }
 
-    /** One line for all, however many an outage has stopped. */
+    /** Logs one message, however many resources an outage has stopped. */
     private static void warn(String text, Map<String, Lag> lags) {
         if (!lags.isEmpty()) {
             LOG.warn(
@@ -193,11 +187,7 @@ public final class LagMonitor implements Worker {
         }
     }
 
-    /**
-     * Reads and judges.
-     *
-     * @return how far everything is
-     */
+    /** Reads and classifies the current lag. */
     public Status read() {
         try {
             return judge(distances.read());
@@ -208,7 +198,7 @@ public final class LagMonitor implements Worker {
     }
 
     private synchronized Status judge(Reading reading) {
-        // not from before the reading: of two that ask at once, either may be answered first
+        // Read the clock under the lock: concurrent readings can complete in either order.
         long now = platform.nanoTime();
         Set<String> stuck = new HashSet<>(hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now));
         stuck.addAll(starvationPublisher.starved(reading.places(), now));
@@ -248,7 +238,7 @@ public final class LagMonitor implements Worker {
                 lane.relay());
     }
 
-    /** Where no node tells of a relay, silence begins with the last one that did, or with the first question. */
+    /** If no node reports a relay, measures the silence from the last report, or else from the first reading. */
     private boolean isAlive(Lane lane, long now) {
         lane.silence().ifPresent(silence -> signs.put(lane.lane(), now - silence.toNanos()));
         return now - signs.computeIfAbsent(lane.lane(), first -> now) < silent;
@@ -277,8 +267,8 @@ public final class LagMonitor implements Worker {
     }
 
     /**
-     * A partition's share of what a rebuild has left moves with the others, too. So whether its lag falls is judged by what it has examined
-     * itself.
+     * A partition's share of a rebuild's remaining work also changes with the other partitions, so the trend uses only
+     * what this partition has examined.
      */
     private Lag lag(Place place, long now) {
         Duration age = age(place, now);
@@ -288,8 +278,8 @@ public final class LagMonitor implements Worker {
     }
 
     /**
-     * How late the first event is. A database whose clock was ahead has dated what came then, and all that followed, into the future: that
-     * is as late as the cursor has been seen standing before it.
+     * Returns the age of the oldest pending event. A database clock that was ahead has dated events into the future, so
+     * the age is at least the time for which the cursor has been seen at its position.
      */
     private Duration age(Place place, long now) {
         String resource = resource(place.child(), place.partition());

@@ -8,20 +8,17 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Judges one lag, reading after reading: by its magnitude, which is how late the oldest event is, and by its derivative, which is whether
- * fewer events wait than some time ago.
- *
- * <p>States: OK → BURST, once something is late; BURST → STUCK, when the number has not been falling for as long as the limit says; back to
- * BURST as soon as it falls, and to OK when what is left is half as late as it may be, so that a lag at the limit does not go to and fro.
- *
- * <p>The number counts, and not the lateness: of a million events committed together, the last is later with each second though they are
- * worked off. It falls if it is lower than half that limit ago. The reading before would be too near, since a lag that falls over minutes
- * rises within seconds; and half, because a second wave upon the first then looks like a rise for half the time that it would take to be
- * called stuck, and no longer.
+ * Classifies one lag over successive readings, by the age of the oldest event and by whether the backlog is shrinking.
+ * <p>States: OK → BURST when an event is late; BURST → STUCK when the backlog has not shrunk for the stuck limit; back
+ * to BURST as soon as it shrinks. It returns to OK at half the late limit, so that a lag near the limit does not flap.
+ * <p>The trend uses the count, not the age: if a million events commit together, the oldest pending one ages every
+ * second although the child makes progress. The backlog is shrinking if it is smaller than half the stuck limit ago.
+ * The previous reading would be too recent, because a backlog that shrinks over minutes can grow within seconds. With
+ * half the limit, a second burst looks like growth for only half the time needed to become STUCK.
  */
 final class LagTrend {
 
-    /** How many readings are kept: enough to see a direction, whoever asks how often. */
+    /** How many readings to keep per window, regardless of how often callers read. */
     private static final int SAMPLES = 16;
 
     private final LagLimits limits;
@@ -38,11 +35,11 @@ final class LagTrend {
     }
 
     /**
-     * Judges a reading.
+     * Classifies a reading.
      *
-     * @param now when, on a monotonic clock
-     * @param events how many wait, counted from any level: only its changes matter
-     * @param age how late the oldest is
+     * @param now the time on a monotonic clock
+     * @param events the backlog, relative to any baseline: only its changes matter
+     * @param age the age of the oldest pending event
      */
     State judge(long now, long events, Duration age) {
         boolean late = isLate(age);
@@ -60,13 +57,13 @@ final class LagTrend {
         return age.compareTo(limit) > 0;
     }
 
-    /** The first reading is given the benefit of the doubt. */
+    /** The first reading counts as falling. */
     private boolean isFalling(long events) {
         Sample before = samples.peekFirst();
         return before == null || events < before.events();
     }
 
-    /** Keeps one that is old enough to compare with, and those after it. */
+    /** Keeps the newest sample that is old enough to compare with, and all later ones. */
     private void forget(long now) {
         Sample first = samples.pollFirst();
         while (!samples.isEmpty() && now - samples.getFirst().at() >= span) {

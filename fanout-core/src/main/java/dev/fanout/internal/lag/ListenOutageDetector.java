@@ -7,8 +7,8 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Judges a process that has no connection to listen on although the database answers. The time of an outage does not count: that has
- * a warning of its own. Safe for use by many threads.
+ * Detects that the LISTEN connection stays down although the database responds. Time during a database outage does not
+ * count, because an outage has its own warning. Thread-safe.
  */
 final class ListenOutageDetector {
 
@@ -24,7 +24,7 @@ final class ListenOutageDetector {
         this.patience = patience.toNanos();
     }
 
-    /** Whether the process is deaf, at a moment when the database has answered. */
+    /** Returns whether the LISTEN connection has been down too long. Called after a successful query. */
     synchronized boolean judge(long now) {
         if (!cutOff.getAsBoolean()) {
             since = OptionalLong.empty();
@@ -34,12 +34,12 @@ final class ListenOutageDetector {
         } else if (!deaf && now - since.getAsLong() >= patience) {
             deaf = true;
             LOG.warn("the database answers, but the listener can't connect, so events are found by polling only:"
-                    + " check the server's connection limits and the way to it beside the pool");
+                    + " check the server's connection limits and the direct connection that bypasses the pool");
         }
         return deaf;
     }
 
-    /** The database has not answered. */
+    /** Restarts the timer after a failed query. */
     synchronized void outage() {
         since = OptionalLong.empty();
     }

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What failed last on this node, until it is stored for all to see. Safe for use by many threads. */
+/** Buffers this node's latest failure per partition until it is stored for other processes. Thread-safe. */
 public final class RecentFailures {
 
     private final WarningThrottle warnings;
@@ -15,25 +15,16 @@ public final class RecentFailures {
 
     private record Place(int attachment, int partition) {}
 
-    /**
-     * Creates an empty record of failures.
-     *
-     * @param warnings limits the warnings about them
-     */
     public RecentFailures(WarningThrottle warnings) {
         this.warnings = warnings;
     }
 
-    /** {@return what limits the warnings about failures} */
+    /** Returns the throttle for warnings about failures. */
     public WarningThrottle warnings() {
         return warnings;
     }
 
-    /**
-     * Notes a failure, in the place of the one before.
-     *
-     * @param failed what failed
-     */
+    /** Records a failure, replacing the partition's previous one. */
     public synchronized void add(Failed failed) {
         news.put(new Place(failed.attachment(), failed.partition()), failed);
     }
@@ -42,7 +33,7 @@ public final class RecentFailures {
         return List.copyOf(news.values());
     }
 
-    /** Forgets what is stored, unless it has failed again since. */
+    /** Removes the stored failures, and keeps any that have replaced them since. */
     synchronized void stored(List<Failed> failures) {
         news.values().removeAll(failures);
     }

@@ -33,11 +33,6 @@ public final class StarvationPublisher {
 
     private record Report(Status.Failure failure, long firstSeen) {}
 
-    /**
-     * Creates the access to the reports.
-     *
-     * @param store where failures are stored
-     */
     public StarvationPublisher(Store<?> store) {
         this.store = store;
     }
@@ -45,19 +40,14 @@ public final class StarvationPublisher {
     /**
      * Stores that a queue is starved.
      *
-     * @param queue the queue's name
-     * @param duration for how long nothing has succeeded
+     * @param duration how long no item has succeeded
      * @param cause the handler's last failure
      */
     public void report(String queue, Duration duration, String cause) {
         write(queue, PREFIX + "no item has succeeded for " + duration.toSeconds() + " s; last failure: " + cause);
     }
 
-    /**
-     * Withdraws the report about a queue.
-     *
-     * @param queue the queue's name
-     */
+    /** Withdraws the report about a queue. */
     public void clear(String queue) {
         write(queue, "a consumer was starved until now");
     }

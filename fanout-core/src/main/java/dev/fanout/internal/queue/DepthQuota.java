@@ -11,10 +11,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much more one partition of a queue may put into the lines of instances that have a limit.
- *
- * <p>What waits is counted when this is used up, and not for each event: an instance far from its limit costs nothing. Partitions
- * fill a line at the same time and don't hear of each other, so each takes its share of what is free, writes, and counts again.
+ * Tracks how many more items one partition may enqueue for instances with a depth limit.
+ * <p>The depth is counted only when the quota is used up, so an instance far below its limit costs nothing per event.
+ * Partitions enqueue concurrently without coordination: each takes its share of the free capacity, writes, and counts
+ * again.
  */
 final class DepthQuota {
 
@@ -22,7 +22,7 @@ final class DepthQuota {
     private final int partitions;
     private final Map<Long, Places> left = new HashMap<>();
 
-    /** How many are left, under which limit. */
+    /** The remaining quota, and the limit that it was computed for. */
     private record Places(int left, int limit) {}
 
     DepthQuota(Queues queues, int partitions) {
@@ -31,11 +31,11 @@ final class DepthQuota {
     }
 
     /**
-     * Takes a place in an instance's line.
+     * Reserves capacity for one item.
      *
-     * @param one the instance
-     * @param unwritten how many it has taken that are not written yet
-     * @return what the instance is if it gets none: saturated, or to be looked at again when those are written; null if it gets one
+     * @param unwritten how many of the instance's reserved items are not written yet
+     * @return null on success; otherwise SATURATED, or CATCHING_UP if the depth must be recounted after the pending
+     *     write
      */
     @Nullable
     State take(Subscriber one, int unwritten) {
@@ -60,7 +60,7 @@ final class DepthQuota {
         return free <= 0 ? 0 : Math.max(1, free / partitions);
     }
 
-    /** Which of some instances have worked off half of what may wait. */
+    /** Returns the instances that have drained to half their depth limit. */
     Set<Long> halfEmpty(List<Subscriber> some) {
         if (some.isEmpty()) {
             return Set.of();
@@ -74,7 +74,7 @@ final class DepthQuota {
                 .collect(Collectors.toSet());
     }
 
-    /** Counts again, whatever is left. */
+    /** Discards all quotas, forcing a recount. */
     void clear() {
         left.clear();
     }

@@ -6,8 +6,8 @@ import java.util.Map;
 
 /**
  * Limits the threads that detached {@link FilterCalls} occupy, across the partitions of a queue on this node. The limit
- * applies per registered function, so a function that hangs for every instance does not stop instances that use another.
- * Safe for use by many threads.
+ * applies per registered function, so a function that hangs for every instance does not stop instances that use
+ * another. Thread-safe.
  */
 final class DetachedCalls {
 

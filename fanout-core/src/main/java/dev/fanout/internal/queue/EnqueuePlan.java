@@ -29,12 +29,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one step puts into the lines of a queue's instances, decided record by record. An instance whose line is full gets
- * nothing from there on and falls behind; one whose function fails is in {@link FilterRetryState}. Either is its matter alone.
+ * Collects, record by record, the items that one checkpoint enqueues. An instance whose queue is full gets no further
+ * items and falls behind; one whose filter function fails is tracked in {@link FilterRetryState}. Neither affects other
+ * instances.
  */
 final class EnqueuePlan {
 
-    /** So that a step stays short however many instances want an event. */
+    /** Caps the items per step, however many instances match an event. */
     static final int MOST = 10_000;
 
     private final ChildFilter childFilter;
@@ -57,17 +58,13 @@ final class EnqueuePlan {
     private long requeuedBelow;
     private boolean hung;
 
-    /** An instance's function failed for an event. */
+    /** A failure of an instance's filter function for an event. */
     record Failure(Subscriber instance, Event event, int attempts, boolean parked, Throwable cause) {}
 
     /**
-     * Begins a step.
+     * Creates an empty plan.
      *
-     * @param childFilter what an event must pass besides, for every instance
-     * @param filterRetries whose function fails for what
-     * @param depthQuota how much may wait
-     * @param calls calls the functions
-     * @param platform the clock
+     * @param childFilter a filter that events must also pass, for every instance
      */
     EnqueuePlan(
             ChildFilter childFilter,
@@ -82,7 +79,10 @@ final class EnqueuePlan {
         this.platform = platform;
     }
 
-    /** Says that records before a position were requeued: the log may not hold them any more, so nobody can fall back to them. */
+    /**
+     * Marks records below a position as requeued. The log may no longer hold them, so no instance can fall back to
+     * them.
+     */
     void requeuedBelow(long cursor) {
         requeuedBelow = cursor;
     }
@@ -115,7 +115,9 @@ final class EnqueuePlan {
         return offered;
     }
 
-    /** Puts a record into the line of an instance that wants it by its words, unless something is against it. */
+    /**
+     * Enqueues a record that matches the instance's declarative filter, unless a block, function or limit prevents it.
+     */
     private void offer(Subscriber one, LogRecord record) {
         if (fallen.containsKey(one.no())) {
             return;
@@ -125,7 +127,7 @@ final class EnqueuePlan {
             return;
         }
         if (functionOf(one) != null && (hung || calls.mustWait(one))) {
-            // the next may hang as long, and a close or a lost lease must not wait for all of them
+            // The next call may hang too, and a shutdown or lost lease must not wait for all of them.
             fall(one, record, State.CATCHING_UP);
             return;
         }
@@ -146,7 +148,7 @@ final class EnqueuePlan {
         }
     }
 
-    /** The same for the first undecided event of an entity. Returns whether it is decided. */
+    /** Retries the first undecided event of an entity. Returns whether it is now decided. */
     boolean offerAgain(Subscriber one, LogRecord record) {
         AtomicBoolean isDecided = new AtomicBoolean();
         calls.run(() -> isDecided.set(!mustWait(one) && decide(one, record)));
@@ -228,7 +230,7 @@ final class EnqueuePlan {
         failures.add(failure);
     }
 
-    /** Returns what {@link DepthQuota#take} does. */
+    /** Adds an item if the quota allows, and returns the result of {@link DepthQuota#take}. */
     private @Nullable State put(Subscriber one, LogRecord record) {
         State without = depthQuota.take(one, taken.getOrDefault(one.no(), 0));
         if (without == null) {
@@ -262,22 +264,22 @@ final class EnqueuePlan {
         }
     }
 
-    /** Whether the next record is to come with the next step. */
+    /** Returns whether further records must wait for the next step. */
     boolean isOver() {
         return hung || items.size() + undecided.size() >= MOST;
     }
 
-    /** What is put into lines, in log order. */
+    /** Returns the items to enqueue, in log order. */
     List<Item> items() {
         return items;
     }
 
-    /** Who falls behind, by number. */
+    /** Returns the instances that fall behind, by number. */
     Map<Long, Behind> fallen() {
         return fallen;
     }
 
-    /** Who falls behind, at a position at the latest. */
+    /** Returns the instances that fall behind, with their positions capped at the cursor. */
     List<Behind> fallenBy(long cursor) {
         return fallen.values().stream()
                 .map(one -> new Behind(
@@ -290,12 +292,12 @@ final class EnqueuePlan {
                 .toList();
     }
 
-    /** What changes of blocked entities. */
+    /** Returns the changes to blocked entities. */
     Blocks.Changes blocks() {
         return new Blocks.Changes(List.copyOf(blocks.values()), undecided, decided);
     }
 
-    /** Whose function failed, and with what. */
+    /** Returns the failures of filter functions. */
     List<Failure> failures() {
         return failures;
     }

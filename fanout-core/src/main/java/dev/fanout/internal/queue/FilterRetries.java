@@ -14,10 +14,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The instances of a queue whose functions fail in a partition, and the attempts at what is undecided for them. */
+/** Tracks the instances whose filter functions fail in one partition, and retries their undecided events. */
 final class FilterRetries {
 
-    /** So many entities are tried in a step, each with so many events at the most. */
+    /** A step retries at most this many entities, with at most {@link #PAGE} events each. */
     private static final int ENTITIES = 64;
 
     private static final int PAGE = 256;
@@ -29,7 +29,7 @@ final class FilterRetries {
     private final Platform platform;
     private final Map<Long, FilterRetryState> troubles = new TreeMap<>();
 
-    /** The last change of an instance that was known when the blocks were read. */
+    /** The latest instance change that was known when the blocks were read. */
     private long asOf = -1;
 
     FilterRetries(QueueContext queueContext, int partition, Blocks store, Backoff backoff, Platform platform) {
@@ -40,7 +40,7 @@ final class FilterRetries {
         this.platform = platform;
     }
 
-    /** Reads the blocks, unless they are known: who asks for what is parked changes its instance. */
+    /** Loads the blocks unless the cache is current. A requeue or discard counts as a change of its instance. */
     void read() {
         long known = queueContext.subscriptions().known();
         if (asOf < 0 || troubles.keySet().stream().anyMatch(this::hasChanged)) {
@@ -56,7 +56,7 @@ final class FilterRetries {
         return one != null && one.change() > asOf;
     }
 
-    /** Reads them again at the next occasion. */
+    /** Forces the next {@link #read} to reload the blocks. */
     void forget() {
         asOf = -1;
     }
@@ -78,7 +78,7 @@ final class FilterRetries {
         }
     }
 
-    /** Takes in what is written. */
+    /** Applies committed changes to the cache. */
     void written(Blocks.Changes changes) {
         changes.blocks().forEach(block -> of(block.instance()).stored(block));
         changes.decided().stream()
@@ -88,10 +88,7 @@ final class FilterRetries {
     }
 
     /**
-     * Tries some of the entities whose time has come, of each instance up to the first that does not get on.
-     *
-     * @param enqueuePlan takes what comes of it
-     * @return when there is more to try
+     * Retries due entities into a plan, stopping for each instance at the first that fails. Returns when to retry next.
      */
     NextStep retry(EnqueuePlan enqueuePlan) {
         long now = platform.nanoTime();
@@ -117,7 +114,7 @@ final class FilterRetries {
         return tried > 0 ? NextStep.NOW : nextStep;
     }
 
-    /** An instance that was removed wants nothing. */
+    /** Drops the events of a removed instance. */
     private boolean retry(long instance, @Nullable Subscriber one, long entity, EnqueuePlan enqueuePlan) {
         long upTo = 0;
         for (LogRecord record : store.undecided(
@@ -135,12 +132,12 @@ final class FilterRetries {
         return true;
     }
 
-    /** Its filter in words may be another by now. */
+    /** Re-evaluates the declarative filter, which may have changed. */
     private boolean wants(Subscriber one, LogRecord record) {
         return queueContext.subscriptions().wanting(record.event()).stream().anyMatch(other -> other.no() == one.no());
     }
 
-    /** Leaves an instance alone for a while: its line is full. */
+    /** Suspends retries for an instance whose queue is full. */
     void saturated(long instance) {
         of(instance)
                 .rest(platform.nanoTime()

@@ -16,24 +16,23 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What the function of one instance fails for in a partition. It is judged as a child is ({@link RetryTracker}), and no other instance has a
- * part in it.
- *
- * <p>States of an entity: flowing → blocked (its events are stored, and tried again after pauses that grow) → flowing, or parked until
- * somebody asks. Where the function fails for one entity after another it is taken to be down: the instance then waits in the log as
- * a whole, and each time that it is tried again it comes a few entities further, in case those were broken after all.
+ * Tracks the failures of one instance's filter function in one partition. Classifies them as for a child ({@link
+ * RetryTracker}), independently of other instances.
+ * <p>States of an entity: flowing → blocked (its events are stored and retried with backoff) → flowing, or parked until
+ * requeued or discarded. If the function fails for one entity after another, it is considered down and the whole
+ * instance waits at its log position. Each retry then advances a few entities, in case those were poison after all.
  */
 final class FilterRetryState {
 
-    /** After so many failures in a row, or so long a time in them, a function is taken to be down. */
+    /** A function is considered down after this many consecutive failures, or after {@link #PROBING} spent in them. */
     private static final int IN_A_ROW = 16;
 
     private static final long PROBING = Duration.ofSeconds(1).toNanos();
 
-    /** No more entities are blocked, since each is remembered. */
+    /** Caps the blocked entities, because each is kept in memory. */
     private static final int MOST = 10_000;
 
-    /** How many times as long as an attempt took to fail does the next wait: the thread is that of all instances. */
+    /** A retry waits this multiple of the failed attempt's duration, because all instances share the thread. */
     private static final int REST = 4;
 
     private final RetryTracker retryTracker;
@@ -60,19 +59,22 @@ final class FilterRetryState {
         outages = 0;
     }
 
-    /** Whether the next entity that fails is to stop the instance as a whole. */
+    /** Returns whether the next failing entity should stop the whole instance. */
     boolean isDown() {
         return inARow >= IN_A_ROW || probed > PROBING || retried.size() + parked.size() >= MOST;
     }
 
-    /** Notes that the instance stops as a whole, and returns how often it has since the last success. */
+    /** Records that the whole instance stops. Returns how often it has stopped since the last success. */
     int stopped() {
         inARow = 0;
         probed = 0;
         return ++outages;
     }
 
-    /** Judges the first failure of an entity. It parks nothing: the store may know that the instance has had the event. */
+    /**
+     * Records an entity's first failure. Never parks it, because the store may show that the instance already has the
+     * event.
+     */
     Block failed(long instance, LogRecord record, Outcome failure, long begun, long now) {
         inARow++;
         probed += now - begun;
@@ -84,7 +86,7 @@ final class FilterRetryState {
                 DeliveryResult.why(failure));
     }
 
-    /** Judges the failure of an undecided event. */
+    /** Records a failed retry of an undecided event, and parks the entity if it is poison. */
     Block failedAgain(long instance, LogRecord record, Outcome failure, long begun, long now) {
         restsUntil = now + REST * (now - begun);
         int attempts = retryTracker.failed(record, failure, now);
@@ -92,12 +94,12 @@ final class FilterRetryState {
         return new Block(instance, record.entityNo(), attempts, isPoison, DeliveryResult.why(failure));
     }
 
-    /** Tries nothing for a while. */
+    /** Suspends retries until the given time. */
     void rest(long until) {
         restsUntil = until;
     }
 
-    /** The entities to try again, those that were tried longest ago first. */
+    /** Returns the entities due for a retry, least recently tried first. */
     List<Long> due(long now) {
         Set<Long> waiting = retryTracker.waiting(now);
         return restsUntil - now > 0
@@ -105,12 +107,15 @@ final class FilterRetryState {
                 : retried.stream().filter(one -> !waiting.contains(one)).toList();
     }
 
-    /** All that are blocked. */
+    /** Returns all blocked entities, including parked ones. */
     List<Long> all() {
         return Stream.concat(retried.stream(), parked.stream()).toList();
     }
 
-    /** When more may be due, if nothing is. Whether somebody has asked for what is parked is found by looking. */
+    /**
+     * Returns when to check again if nothing is due. Polls while entities are parked, to find requeue and discard
+     * requests.
+     */
     NextStep nextStep(long now, Duration look) {
         Optional<Duration> retry =
                 restsUntil - now > 0 ? Optional.of(Duration.ofNanos(restsUntil - now)) : retryTracker.next(now);
@@ -119,20 +124,20 @@ final class FilterRetryState {
                 .orSooner(parked.isEmpty() ? NextStep.ON_SIGNAL : NextStep.after(look));
     }
 
-    /** Takes in a block that is stored. */
+    /** Caches a stored block. */
     void stored(Block block) {
         retried.remove(block.entityNo());
         (block.parked() ? parked : retried).add(block.entityNo());
     }
 
-    /** Takes in that a block has ended. */
+    /** Removes a block that has ended. */
     void freed(long entity) {
         retried.remove(entity);
         parked.remove(entity);
         retryTracker.drop(entity);
     }
 
-    /** Forgets what is stored, and not how often it has failed. */
+    /** Drops the cached blocks, and keeps the failure counts. */
     void forget() {
         retried.clear();
         parked.clear();

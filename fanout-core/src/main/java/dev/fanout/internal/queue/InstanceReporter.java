@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Who hears of instances of a queue that get nothing. */
+/** Reports saturated, failing and hanging queue instances to the log and the listener. */
 final class InstanceReporter {
 
     private static final SafeLogger LOG = SafeLogger.of(QueueDelivery.class);
@@ -29,7 +29,7 @@ final class InstanceReporter {
         this.listener = listener;
     }
 
-    /** Some fell behind, durably. */
+    /** Reports the failures and the lagging instances of a committed plan. */
     void fell(EnqueuePlan enqueuePlan, Subscriptions subscriptions) {
         enqueuePlan.failures().forEach(this::failed);
         for (Behind behind : enqueuePlan.fallen().values()) {
@@ -87,7 +87,7 @@ final class InstanceReporter {
         warnings.warn(LOG, "queue=" + queue + " " + what, format, arguments);
     }
 
-    /** Records were removed before some had caught up with them. */
+    /** Reports records that retention removed before lagging instances reached them. */
     void lost(Map<Long, Long> lost, Subscriptions subscriptions) {
         new TreeMap<>(lost).forEach((instance, records) -> {
             warnThrottled(

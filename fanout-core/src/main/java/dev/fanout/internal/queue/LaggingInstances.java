@@ -20,14 +20,15 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The instances of a queue that are behind in a partition, as its owner knows them: who else changes them only adds some.
- *
- * <p>States: with the cursor → saturated (its line is full) or failing (its function fails for all, see {@link FilterRetryState}) → catching
- * up, from where it fell → with the cursor. One that was registered to start earlier begins as catching up.
+ * Tracks, on a partition's owner, the instances that are behind the queue's cursor. Other processes can only add to
+ * them.
+ * <p>States: at the cursor → saturated (its queue is full) or failing (its function is down, see {@link
+ * FilterRetryState}) → catching up from where it fell behind → at the cursor. An instance registered with an earlier
+ * start begins as catching up.
  */
 final class LaggingInstances {
 
-    /** How many full lines are looked at together. */
+    /** How many saturated instances to recount at once. */
     private static final int LOOKED_AT = 1_000;
 
     private final Settings settings;
@@ -44,7 +45,7 @@ final class LaggingInstances {
         this.backoff = backoff;
     }
 
-    /** Reads them, if an instance may have come that begins behind. MUST come after the instances were read. */
+    /** Reloads the positions if a new instance may have started behind. MUST follow refreshing the subscriptions. */
     void read(long newest, Supplier<List<Behind>> stored) {
         if (newest > known) {
             behind.clear();
@@ -53,15 +54,16 @@ final class LaggingInstances {
         }
     }
 
-    /** Reads them again at the next occasion. */
+    /** Forces the next {@link #read} to reload. */
     void forget() {
         known = -1;
         notBefore.clear();
     }
 
     /**
-     * Returns whether an instance gets a record from the cursor. One that is behind gets what had been set aside for the whole
-     * queue, where it has been already; and one of which nothing is known yet begins behind, if it began late.
+     * Returns whether the cursor delivers a record to an instance. A lagging instance gets only records that were
+     * parked for the whole queue and that it has already passed. An instance that is not loaded yet counts as lagging
+     * if it started behind the cursor.
      */
     boolean isWith(Subscriber one, long position, long cursor) {
         Behind there = behind.get(one.no());
@@ -70,14 +72,14 @@ final class LaggingInstances {
                 : there.position() > position && there.position() <= cursor;
     }
 
-    /** One that has caught up to a position, and goes on there. */
+    /** Returns the state of an instance that continues catching up from a position. */
     static Behind at(Behind one, long position, Subscriptions subscriptions) {
         Subscriber instance = subscriptions.find(one.instance());
         long change = instance == null ? one.change() : instance.change();
         return new Behind(one.instance(), position, State.CATCHING_UP, change, 0, null);
     }
 
-    /** Takes in what is written. */
+    /** Applies a committed checkpoint to the cache. */
     void written(Enqueued step, long now) {
         for (Behind one : step.behind()) {
             behind.put(one.instance(), one);
@@ -99,8 +101,8 @@ final class LaggingInstances {
     }
 
     /**
-     * Those that were removed: nothing is to be known of them. One that is newer than all that are known was registered after the
-     * instances were read, and before this was; MUST NOT be taken for removed, or it would miss everything before the cursor.
+     * Returns the lagging instances that were removed. An instance newer than all known subscriptions was registered
+     * between the two reads. It MUST NOT count as removed, or it would miss everything before the cursor.
      */
     Set<Long> gone(Subscriptions subscriptions) {
         long newest = subscriptions.newest();
@@ -109,14 +111,7 @@ final class LaggingInstances {
                 .collect(Collectors.toSet());
     }
 
-    /**
-     * Those that can go on.
-     *
-     * @param subscriptions the instances
-     * @param depthQuota tells whose line has emptied
-     * @param cursor where the queue's cursor stands
-     * @param now the time
-     */
+    /** Returns the lagging instances that can proceed now. */
     List<Behind> due(Subscriptions subscriptions, DepthQuota depthQuota, long cursor, long now) {
         List<Behind> due = new ArrayList<>();
         List<Subscriber> full = new ArrayList<>();
@@ -147,7 +142,9 @@ final class LaggingInstances {
                 .toList();
     }
 
-    /** When the first of those that wait is to be looked at. One that fell ahead of the cursor waits for that, whatever the time. */
+    /**
+     * Returns when the first waiting instance is due. An instance ahead of the cursor waits for the cursor instead.
+     */
     NextStep nextStep(long cursor, long now, Predicate<Behind> canProceed) {
         return behind.values().stream()
                 .filter(one -> one.position() <= cursor && notBefore.containsKey(one.instance()))

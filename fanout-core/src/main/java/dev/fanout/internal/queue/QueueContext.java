@@ -14,15 +14,10 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Platform;
 
 /**
- * The waiting lines that a queue fills: what all its partitions on a node share.
+ * The state that all partitions of a queue share on one node.
  *
- * @param attachment the queue's attachment
- * @param partitions how many partitions its stream has
- * @param subscriptions its instances
- * @param settings the numbers
- * @param memoryBudget how much may be read at once
- * @param listener who hears of instances that get nothing
- * @param strange hears that instances filter by functions that are not registered here
+ * @param partitions the number of partitions of the queue's stream
+ * @param strange called when instances use filter functions that are not registered here
  * @param warnings limits warnings that can occur once per entity or instance
  */
 public record QueueContext(

@@ -40,18 +40,17 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Puts events into the lines of a queue's instances, in the step that moves the queue's cursor: both are there or neither is. Who
- * wants an event is decided before, without a connection; functions of instances are user code.
+ * Enqueues events for a queue's instances, atomically with the checkpoint that advances the queue's cursor. Filters are
+ * evaluated beforehand, without a connection, because filter functions are user code.
+ * <p>Most instances follow the cursor. A lagging instance has its own position and catches up between the cursor's
+ * steps, on the same thread, so it rejoins at exactly the cursor's position. Lagging instances at similar positions
+ * share one batch of the log. The store records what each instance has received, so a repeated step enqueues no
+ * duplicates.
+ * <p>Records may be settled ahead of the cursor, which does not deliver them again. An instance therefore MUST NOT
+ * rejoin while such records may exist, and trails the cursor until then. An instance that falls behind MUST do so at or
+ * before the cursor's position.
  *
- * <p>Most instances are with the cursor. Those that are behind have a position of their own, and catch up between the cursor's
- * steps, on the same thread: so an instance is either with the cursor or behind, and joins it exactly where it stands. All that are
- * about as far back go together, through one slab of the log. What an instance has got once is in the store's ledger, so that
- * nothing that runs again puts it into a line twice.
- *
- * <p>Records may be settled ahead of the cursor, and it does not hand those over again. So an instance MUST NOT join while there can be
- * any, and follows the cursor until then; and one that falls behind MUST do so no further on than the cursor stands.
- *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 final class QueueDelivery<T> implements Delivery<T> {
 
@@ -72,17 +71,14 @@ final class QueueDelivery<T> implements Delivery<T> {
     private final FilterCalls calls;
     private int memory = -1;
 
-    /** No record from here on was settled, by this owner or one before. */
+    /** No record at or after this position has been settled, by this owner or an earlier one. */
     private long horizon = Long.MAX_VALUE;
 
     /**
-     * Makes the delivery of a queue's partition.
+     * Creates the delivery for one partition of a queue.
      *
-     * @param queueContext what it shares with the queue's other partitions
-     * @param childFilter the queue's own filter: shown by others to what the cursor delivers, and here to what instances catch up with
-     * @param cursorState where the cursor stands
-     * @param cursorStores where instances, log and lines are kept
-     * @param platform the clock
+     * @param childFilter the queue's own filter, applied here only to catch-ups and retries; the cursor applies it to
+     *     its own records
      */
     QueueDelivery(
             QueueContext queueContext,
@@ -114,10 +110,10 @@ final class QueueDelivery<T> implements Delivery<T> {
         this.calls = new FilterCalls(queueContext, reports, platform);
     }
 
-    /** MUST come after the events were read: who registered before they were published is then among the instances. */
+    /** MUST follow reading the events, so that every instance registered before they were published is loaded. */
     private boolean refresh() {
-        // first, so that what is read below is no older than the cursor, whose next step is refused if a crash undid
-        // any of it
+        // Load the cursor first, so that the state read below is no older. If a crash undoes any of it, the next
+        // checkpoint is rejected.
         cursorState.at();
         subscriptions.refresh();
         if (memory != cursorState.memory()) {
@@ -184,7 +180,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         written(step, enqueuePlan);
     }
 
-    /** An event that very many instances want is put into their lines in several steps, of which the last moves the cursor. */
+    /** Splits a very large fan-out into several checkpoints, of which only the last advances the cursor. */
     private List<Item> allButLast(List<Item> items) {
         int from = 0;
         for (; items.size() - from > 2 * EnqueuePlan.MOST; from += EnqueuePlan.MOST) {
@@ -249,7 +245,10 @@ final class QueueDelivery<T> implements Delivery<T> {
         return one == null || !calls.mustWait(one);
     }
 
-    /** Takes those that are furthest back through the next slab, and all others along whose positions are in it. Returns how many records far. */
+    /**
+     * Advances the instances furthest behind by one batch, with all others positioned in it. Returns the number of
+     * records.
+     */
     private int catchUp(Map<Long, Behind> due, Set<Long> gone, long cursor) {
         long from = due.values().stream().mapToLong(Behind::position).min().orElse(cursor);
         List<LogRecord> slab = from == cursor ? List.of() : LogCache.dense(read(from));
@@ -278,7 +277,7 @@ final class QueueDelivery<T> implements Delivery<T> {
                 .records();
     }
 
-    /** What is set aside for the whole queue comes to all when it is requeued. */
+    /** An event parked for the whole queue reaches all instances when it is requeued. */
     private static boolean isParked(LogRecord record, Map<Long, Gate> gates) {
         Gate gate = gates.getOrDefault(record.entityNo(), Gate.OPEN);
         return gate.parked() && record.event().version() > gate.version();

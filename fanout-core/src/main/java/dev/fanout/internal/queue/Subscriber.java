@@ -9,7 +9,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** An instance of a queue as one node knows it: without its filter in words, by which it is found. */
+/** A node's view of a queue instance. Its declarative filter is held by the index in {@link Subscriptions}. */
 final class Subscriber {
 
     private final long no;
@@ -35,46 +35,43 @@ final class Subscriber {
         this.maker = maker;
     }
 
-    /** {@return its number} */
     long no() {
         return no;
     }
 
-    /** {@return the number of its last change} */
+    /** Returns the sequence number of the instance's last change. */
     long change() {
         return change;
     }
 
-    /** {@return whether it began behind the queue's cursor} */
+    /** Returns whether the instance started behind the queue's cursor. */
     boolean isLate() {
         return late;
     }
 
-    /** {@return how many items may wait for it} */
+    /** Returns the maximum number of pending items. */
     int depthLimit() {
         return depthLimit;
     }
 
-    /** {@return the name of its filter function; empty if it has none} */
+    /** Returns the name of the filter function; empty if there is none. */
     String functionName() {
         return functionName;
     }
 
-    /** {@return whether a function has to be asked} */
     boolean hasFunction() {
         return maker != null;
     }
 
     /**
-     * Asks its function, which is made when it is needed first. Both are user code: they may throw anything, or hang.
+     * Calls the filter function, creating it on first use. Factory and function are user code, and may throw or hang.
      *
-     * @param event an event that its filter in words lets through
-     * @return whether the function does, too
+     * @param event an event that has passed the declarative filter
      */
     boolean accepts(Event event) {
         Predicate<Event> known = function;
         if (known == null && maker != null && config != null) {
-            known = Objects.requireNonNull(maker.apply(config), "the instance filter made null of the config");
+            known = Objects.requireNonNull(maker.apply(config), "the instance filter returned null for the config");
             function = known;
         }
         return known == null || known.test(event);
@@ -86,12 +83,10 @@ final class Subscriber {
         return tenant + "/" + id;
     }
 
-    /** {@return whose instance it is} */
     String tenant() {
         return tenant;
     }
 
-    /** {@return which one it is} */
     String id() {
         return id;
     }

@@ -19,15 +19,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The instances of one queue, in this node's memory, by what they want.
- *
- * <p>It is brought up to date from the store before events are shown to it, by one probe where nothing has changed. An event that
- * was read before that was published before it, too; so an instance whose registration had returned by then is here, and whoever
- * registers gets everything that is published afterwards. No lock and no transaction is needed for that.
- *
- * <p>An instance gets events of its own tenant, so there is an index for each.
- *
- * <p>Safe for use by many threads: the partitions of a queue share it.
+ * Caches the instances of one queue, indexed by tenant and declarative filter.
+ * <p>The cache is refreshed after events are read and before they are matched, with one index probe if nothing has
+ * changed. Those events were published before the refresh, so every instance registered before their publication is
+ * loaded. An instance therefore gets every event published after its registration returns, without a lock or a
+ * transaction.
+ * <p>Thread-safe: the partitions of a queue share it.
  */
 public final class Subscriptions {
 
@@ -46,12 +43,10 @@ public final class Subscriptions {
     private long newest;
 
     /**
-     * Makes an empty memory.
+     * Creates an empty cache.
      *
-     * @param queue the queue's name
-     * @param store where its instances are kept
-     * @param functions the functions that are registered here, by name
-     * @param codec reads what functions are made from
+     * @param functions the registered instance filters, by name
+     * @param codec decodes the instances' configs
      */
     public Subscriptions(
             String queue, Queues store, Map<String, Function<Payload, Predicate<Event>>> functions, Codec codec) {
@@ -61,12 +56,15 @@ public final class Subscriptions {
         this.codec = codec;
     }
 
-    /** {@return the filter calls that the queue's partitions no longer wait for} */
+    /** Returns the filter calls that the queue's partitions no longer wait for. */
     DetachedCalls detachedCalls() {
         return detachedCalls;
     }
 
-    /** Takes in what has changed since the last time. Reads without the lock: nobody waits for another's look at the store. */
+    /**
+     * Loads the changes since the last refresh. Queries outside the lock, so that no partition waits for another's
+     * query.
+     */
     void refresh() {
         List<Subscription> page;
         do {
@@ -75,16 +73,16 @@ public final class Subscriptions {
         } while (page.size() == PAGE);
     }
 
-    /** {@return the number of the last change that was taken in} */
+    /** Returns the sequence number of the last loaded change. */
     synchronized long known() {
         return known;
     }
 
-    /** What another has taken in meanwhile is newer. */
+    /** Skips changes that another thread has loaded meanwhile. */
     private synchronized void take(List<Subscription> page) {
         page.stream().filter(one -> one.change() > known).forEach(one -> {
             take(one);
-            known = one.change(); // MUST come last: one that can't be taken in must not be left out
+            known = one.change(); // MUST come last: a change that fails to load must not be skipped
         });
     }
 
@@ -103,7 +101,10 @@ public final class Subscriptions {
         tenants.computeIfAbsent(stored.tenant(), tenant -> new FilterIndex<>()).put(one, Filter.parse(stored.filter()));
     }
 
-    /** A partition may be in the middle of a step when another takes in a function that is not here: that must not pass all. */
+    /**
+     * An unregistered function must throw, not accept everything: another partition may load it in the middle of a
+     * step.
+     */
     private Function<Payload, Predicate<Event>> maker(String function) {
         return functions.getOrDefault(function, config -> {
             throw new IllegalStateException("the instance filter " + function + " is not registered in this process");
@@ -129,40 +130,25 @@ public final class Subscriptions {
         }
     }
 
-    /**
-     * Finds who wants an event by its filter in words. Functions are not asked.
-     *
-     * @param event the event
-     * @return the instances of its tenant
-     */
+    /** Returns the tenant's instances whose declarative filter accepts an event. Calls no filter functions. */
     synchronized Collection<Subscriber> wanting(Event event) {
         FilterIndex<Subscriber> index = tenants.get(event.entity().tenant());
         return index == null ? List.of() : index.passing(event);
     }
 
-    /**
-     * Finds an instance.
-     *
-     * @param no its number
-     * @return the instance; null if it was removed
-     */
+    /** Returns an instance by number, or null if it was removed. */
     synchronized @Nullable Subscriber find(long no) {
         return all.get(no);
     }
 
-    /**
-     * Returns up to which instance everything is known.
-     *
-     * @return the highest number; one that becomes visible later has a higher one
-     */
+    /** Returns the highest loaded instance number. Any instance that becomes visible later has a higher one. */
     synchronized long newest() {
         return newest;
     }
 
     /**
-     * Returns which functions are used that are not registered here: while there are any, this node can't say who wants an event.
-     *
-     * @return their names, sorted
+     * Returns the sorted names of functions in use but not registered here. While any exist, this node cannot match
+     * events.
      */
     synchronized Set<String> strange() {
         return new TreeSet<>(strange.values());

@@ -12,15 +12,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What of the history the child had not been given when the rebuild began: its cursor brings it, in its own time. So a delay holds, and
- * what is done once for each new event is not taken for old and left out.
- *
- * <p>An event is on its way from the outbox to the log of the stream that it was appended to, and for a child of a child stream through
- * the cursor of each parent, the outbox and the log again. MUST be looked for in that order, after the page was read that shows it: it
- * may move on meanwhile, but not past the look. What a parent has set aside is still on its way, too.
- *
- * <p>That something is on its way does not make it new: whoever publishes on the way may have been attached again from the beginning, and
- * brings everything once more. So the child's gates are asked, too, and what has passed them is the history's.
+ * Identifies the events in the history that the child had not received when the rebuild began. The backfill leaves
+ * these to the cursor, so that the child's delay still applies and once-only side effects are not skipped as replays.
+ * <p>An event moves from the outbox to its stream's log and, for a child of a child stream, through each parent's
+ * cursor, the outbox and the next log. The scan MUST follow that order, after the history page was read: an event can
+ * then move meanwhile but cannot escape the scan. Events that a parent has parked are also in transit.
+ * <p>An event in transit is not necessarily new, because an upstream child may have been reattached from the beginning.
+ * The child's gates are therefore checked too, and events that have passed them belong to the backfill.
  */
 final class BackfillCutoff {
 
@@ -36,19 +34,18 @@ final class BackfillCutoff {
     private final Map<Long, Long> given = new HashMap<>();
 
     /**
-     * A child that publishes to a stream on the way.
+     * An upstream child on the delivery path.
      *
-     * @param attachment the child
-     * @param partitions those of the stream that it reads
+     * @param partitions the partitions of the stream that it reads
      */
     record Above(Attachment attachment, List<StreamPartition> partitions) {}
 
     /**
-     * Makes one that knows nothing yet.
+     * Creates an empty cutoff.
      *
-     * @param above who publishes on the way, from the top
-     * @param partition the partition that is filled
-     * @param child the attachment that says what the child has been given
+     * @param above the upstream children, from the root down
+     * @param partition the partition being backfilled
+     * @param child the attachment whose gates record what the child has received
      */
     BackfillCutoff(
             History history, Cursors<?> cursors, List<Above> above, StreamPartition partition, Attachment child) {
@@ -59,18 +56,17 @@ final class BackfillCutoff {
         this.child = child;
     }
 
-    /**
-     * Begins anew.
-     *
-     * @param position where the child's cursor stands
-     */
+    /** Restarts from the position of the child's cursor. */
     void begin(long position) {
         versions.clear();
         seen.clear();
         seen.put(partition, position);
     }
 
-    /** Looks for what has come since, for some entities in the order of their numbers. Those before them are not asked for any more. */
+    /**
+     * Scans for events newly in transit, for entities in ascending order of number. Discards the state of earlier
+     * entities.
+     */
     void look(List<Long> entities) {
         versions.keySet().removeIf(entity -> entity < entities.get(0));
         for (Above parent : above) {
@@ -91,7 +87,7 @@ final class BackfillCutoff {
         askGates(entities.stream().filter(versions::containsKey).toList());
     }
 
-    /** Most often nothing is on its way, and nobody is asked. */
+    /** Usually nothing is in transit, and no query is needed. */
     private void askGates(List<Long> entities) {
         given.clear();
         if (!entities.isEmpty()) {
@@ -115,7 +111,9 @@ final class BackfillCutoff {
         more.forEach((entity, version) -> versions.merge(entity, version, Math::min));
     }
 
-    /** Returns whether a record is left to the cursor. Until the next look, so are all later ones of its entity then. */
+    /**
+     * Returns whether a record is left to the cursor. If so, the entity's later records are too, until the next scan.
+     */
     boolean has(LogRecord record) {
         long entity = record.entityNo();
         long version = record.event().version();

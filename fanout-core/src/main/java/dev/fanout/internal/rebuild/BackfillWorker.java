@@ -11,13 +11,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The owner of a child's partition: fills it from the history where a rebuild is under way, and then is its cursor.
- *
- * <p>That one worker does both is why a rebuild needs no more ownership than a child has: the partition's lease says who fills it, its
- * epoch says for which rebuild, and an entity has one that delivers its events, first from the history, then from the log. It is as
- * parallel as the child is: the entities of a stream are spread over its partitions by their hash.
- *
- * <p>States: waiting (the store is being emptied) → filling → live. A rebuild that is called off makes it live from where it is.
+ * Runs a child's partition: backfills it from the history if a rebuild is in progress, then delegates to its cursor.
+ * <p>Because one worker does both, a rebuild needs no extra ownership. The partition's lease determines the node, its
+ * epoch determines the rebuild, and one worker delivers each entity's events, first from the history and then from the
+ * log. A rebuild is as parallel as the child, since entities are hashed across the stream's partitions.
+ * <p>States: waiting (the derived store is being reset) → backfilling → live. Cancelling the rebuild makes the
+ * partition live from its current position.
  */
 public final class BackfillWorker implements Worker {
 
@@ -31,42 +30,36 @@ public final class BackfillWorker implements Worker {
     private boolean through;
     private boolean live;
 
-    /** Makes what fills the partition. */
+    /** Creates the backfill of the partition. */
     @FunctionalInterface
     public interface Fillers {
 
         /**
-         * Makes a filler.
+         * Creates the backfill for a rebuild.
          *
-         * @param rebuild for which rebuild
-         * @return the filler
-         * @throws Exception if the copy can't be opened; the partition waits, and it is tried again
+         * @throws Exception if the generation cannot be opened; the worker retries
          */
         PartitionBackfill<?> of(Rebuilding rebuild) throws Exception;
     }
 
-    /** What has to be done before anything is delivered from the log. */
+    /** Prepares the partition for delivery from the log. */
     @FunctionalInterface
     public interface Serving {
 
         /**
-         * Lets readers use the copy, or makes the partition follow the one that serves.
+         * Switches readers to the generation, or makes the partition trail the serving one.
          *
-         * @param cursor the partition's cursor
-         * @return what delivers from now on; null for a copy that was called off, until its owner is stopped
-         * @throws Exception if it failed; the partition waits, and it is tried again
+         * @return the worker that delivers from now on; null for a cancelled generation, until its owner is stopped
+         * @throws Exception on failure; the worker retries
          */
         @Nullable
         Worker begin(Worker cursor) throws Exception;
     }
 
     /**
-     * Makes the owner of a partition.
+     * Creates the worker of a partition.
      *
-     * @param cursor the partition's cursor
-     * @param rebuild the rebuild that the child's attachment belongs to, as far as this node knows
-     * @param fillers makes what fills the partition
-     * @param serving what comes before the cursor
+     * @param rebuild supplies the attachment's rebuild, as of this node's latest layout
      */
     public BackfillWorker(Worker cursor, Supplier<Optional<Rebuilding>> rebuild, Fillers fillers, Serving serving) {
         this.cursor = cursor;

@@ -20,9 +20,9 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * Begins the drills that are due. Each node looks after the children that it knows; whoever comes first begins.
+ * Starts the drills that are due. Each node checks the children that it declares, and the first node starts the drill.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry) {
 
@@ -41,7 +41,7 @@ public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
         }
     }
 
-    /** The rest of a sweep must not depend on what somebody else's code says here. */
+    /** A failure in user code must not abort the rest of the sweep. */
     private static Duration every(String child, Inspectable<?> copies) {
         try {
             Duration every = copies.drillEvery();
@@ -52,7 +52,7 @@ public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
         }
     }
 
-    /** By the database's clock, which said when the child was attached, and when its last rebuild ended. */
+    /** Uses the database's clock, which also dated the attachment and the end of the last rebuild. */
     private boolean isDue(String child, Duration every) {
         Instant latest = store.retention().now().minus(every);
         return store.history()
@@ -67,8 +67,8 @@ public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
     }
 
     /**
-     * What was pruned, or came by another parent once, is missing in a copy, and no fault of the child's. What is attached otherwise than
-     * it is declared here is for others to drill.
+     * Returns whether the history is complete for the child. Events that were pruned, or came through a former parent,
+     * would show as false differences. A child attached differently than declared here is left to other nodes.
      */
     private boolean isWhole(ChildSpec<T> child) {
         Layout layout = store.leases().survey().layout();

@@ -23,9 +23,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Holds a copy of a derived store against the one that serves, entity by entity, while both go on. What differs is looked at again
- * for a while. It counts if no event of the entity is on its way to either; otherwise nobody can tell, and it is left out. What the child has
- * set aside it is known to lack, so that a copy which could take it is no difference.
+ * Compares a drill's generation with the serving one, entity by entity, while both keep applying events.
+ * <p>An entity that differs is checked up to 10 more times. It counts only if none of its events is in transit to
+ * either generation; otherwise the result is inconclusive and the entity is omitted. An entity that the serving child
+ * has parked is known to be behind, and does not count either.
  */
 public final class GenerationComparison {
 
@@ -50,31 +51,22 @@ public final class GenerationComparison {
     private long compared;
     private int looks;
 
-    /** Reads copies of the store. */
+    /** Reads entities from a generation. */
     @FunctionalInterface
     public interface Reader {
 
-        /**
-         * Reads what a copy holds.
-         *
-         * @param generation which copy
-         * @param entity which entity
-         * @return anything that can be compared
-         * @throws Exception if it can't be read
-         */
+        /** Returns a generation's state of an entity, as any value that supports {@code equals}. */
         Optional<?> read(int generation, EntityRef entity) throws Exception;
     }
 
     /**
-     * Begins.
+     * Creates a comparison.
      *
-     * @param store where entities, gates and cursors are
-     * @param serving what fills the copy that serves
-     * @param copy what fills the other one
-     * @param partitions how many their stream has
-     * @param older the last entity that is not compared: the child never was to have all events of those up to it
+     * @param serving the attachment of the serving generation
+     * @param copy the attachment of the drill's generation
+     * @param older the last entity to skip: the child was attached too late to get all events of entities up to this
+     *     number
      * @param lastEntity the last entity to compare
-     * @param reader reads both
      */
     public GenerationComparison(
             Store<?> store,
@@ -95,7 +87,7 @@ public final class GenerationComparison {
         this.reader = reader;
     }
 
-    /** Does a page. Returns whether all of it is decided. */
+    /** Compares one page, or rechecks the differences. Returns whether the comparison is complete. */
     boolean look() throws Exception {
         if (next <= lastEntity) {
             List<Numbered> page = history.entities(next, lastEntity, PAGE);
@@ -121,7 +113,10 @@ public final class GenerationComparison {
         return doubtful.isEmpty();
     }
 
-    /** MUST note the cursors first and read the log last: then whatever either copy was being given in between is found there. */
+    /**
+     * MUST read the cursors first and the log last, so that the log shows every event delivered to either generation in
+     * between.
+     */
     private void decide() throws Exception {
         long[] from = IntStream.range(0, partitions)
                 .mapToLong(at -> Math.min(
@@ -164,7 +159,7 @@ public final class GenerationComparison {
         return Objects.equals(reader.read(serving.generation(), entity), reader.read(copy.generation(), entity));
     }
 
-    /** What was found, for people; empty if both are the same. */
+    /** Describes the differences; empty if there are none. */
     Optional<String> found() {
         if (differing.isEmpty()) {
             return Optional.empty();

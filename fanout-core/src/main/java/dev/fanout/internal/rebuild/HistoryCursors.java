@@ -12,11 +12,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps of a cursor through the history, written as what they are to the child: gates, and what is set aside. The child's own
- * cursor stays where the log is to be taken up; each step is a row of its ledger all the same, so that one that was lost, or was
- * written by somebody else, is found out as ever.
+ * Translates the checkpoints of a backfill into changes to the child's gates and parked events. The child's cursor
+ * stays at the position where log delivery will resume. Each checkpoint still writes a row to the checkpoint table, so
+ * that lost or conflicting checkpoints are detected as usual.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 final class HistoryCursors<T> implements Cursors<T> {
 
@@ -32,38 +32,41 @@ final class HistoryCursors<T> implements Cursors<T> {
         this.reader = reader;
     }
 
-    /** How many events took effect since it was asked last. */
+    /** Returns the number of events applied since the last call. */
     long takeApplied() {
         long since = applied;
         applied = 0;
         return since;
     }
 
-    /** Where it stands in the history: at the place that is stored, if the ledger is not as this has left it. */
+    /**
+     * Returns the position in the history. Restarts from the stored progress if the last checkpoint is not this
+     * object's.
+     */
     @Override
     public Cursor cursor(Attachment attachment, int partition) {
         Cursor now = cursors.cursor(attachment, partition);
         if (!now.equals(stored)) {
-            // MUST be before the ledger is taken in: where it fails, it is to be done again
+            // MUST precede the assignment to stored, so that a failed restart is repeated.
             at = new Cursor(0, reader.restart(now.position()), Counts.NONE);
             stored = now;
         }
         return at;
     }
 
-    /** Looks where the one before has come to, unless that is known. */
+    /** Loads the previous owner's progress, unless it is already loaded. */
     void begin(Attachment attachment, int partition) {
         if (stored == null) {
             cursor(attachment, partition);
         }
     }
 
-    /** The ledger's head, as this has left it. */
+    /** Returns the last checkpoint that this object read or wrote. */
     Cursor left() {
         return stored == null ? Cursor.START : stored;
     }
 
-    /** Has the next step begin at the place that is stored. */
+    /** Makes the next step restart from the stored progress. */
     void forget() {
         stored = null;
     }
@@ -73,7 +76,7 @@ final class HistoryCursors<T> implements Cursors<T> {
         return cursors.gates(attachment, entities);
     }
 
-    /** All of the history is a replay, but for what is to be done again. */
+    /** Not needed here: the whole history is a replay, unless the rebuild repeats side effects. */
     @Override
     public Earlier earlier(Attachment attachment, int partition, Collection<Long> entities) {
         return Earlier.NOTHING;
@@ -81,7 +84,7 @@ final class HistoryCursors<T> implements Cursors<T> {
 
     @Override
     public void delivered(Attachment attachment, Map<Long, Long> versions) {
-        // a replay now, and one when it comes again
+        // Nothing to record: these events are replays now and on redelivery.
     }
 
     @Override
@@ -127,7 +130,9 @@ final class HistoryCursors<T> implements Cursors<T> {
         applied += step.to().counts().minus(step.from().counts()).applied();
     }
 
-    /** They have no place in the log, and are given one that no log comes to: the cursor never passes and never counts them. */
+    /**
+     * History events have no log position. They get one that no log reaches, so the cursor never passes or counts them.
+     */
     private Parking ofHistory(Parking parking) {
         List<Aside> aside = parking.parked().stream()
                 .map(one -> new Aside(one.entityNo(), one.version(), Aside.OF_HISTORY + one.version(), one.replayed()))

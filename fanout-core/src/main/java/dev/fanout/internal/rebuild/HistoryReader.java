@@ -22,19 +22,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history of one partition's entities, as a log: entity by entity in the order of their numbers, each in the order of its
- * versions. So a cursor can go through it, with all that it knows of failures, as through any other.
- *
- * <p>Positions mean nothing outside: they are given as pages are read, and never twice. One page is in memory, and is read again from
- * there until all of it is settled; only then is the place behind it stored, and the next one read. What a crash repeats is a page,
- * and the gates know it.
- *
- * <p>Which entities are a partition's only the partitioner knows, so their names are read, and those of the others passed by. Events
- * are read for as many as are good for a page.
+ * Presents the history of one partition's entities as a log, ordered by entity number and then by version. An ordinary
+ * cursor, with all its failure handling, can then run the backfill.
+ * <p>Positions are local: they are assigned as pages are read, and never reused. One page stays in memory until all its
+ * records are settled; only then is the progress stored and the next page read. A crash repeats at most one page, and
+ * the gates drop the duplicates.
+ * <p>Only the partitioner can assign entities to partitions, so the reader loads all entity names and skips those of
+ * other partitions. It then reads events for enough entities to fill a page.
  */
 final class HistoryReader implements Log {
 
-    /** Names that are read at once. */
+    /** Entity names per query. */
     private static final int NAMES = 8_192;
 
     private static final long ALL = Long.MAX_VALUE;
@@ -46,12 +44,15 @@ final class HistoryReader implements Log {
     private final Predicate<EntityRef> own;
     private final BackfillCutoff backfillCutoff;
 
-    /** Entities whose events are not read yet, or not all of those of the first. */
+    /** The entities with unread events. The first may be partly read. */
     private final Deque<Numbered> entities = new ArrayDeque<>();
 
     private Place place = Place.START;
 
-    /** Whether the store does not know the place yet. Going back forgets it: what was settled before it may be undone. */
+    /**
+     * Whether the progress has yet to be stored. A restart discards it, because the checkpoints before it may be
+     * undone.
+     */
     private boolean unstored;
 
     private long namesUpTo;
@@ -61,14 +62,11 @@ final class HistoryReader implements Log {
     private @Nullable Place behind;
 
     /**
-     * Makes a reader.
+     * Creates a reader.
      *
-     * @param history the history
-     * @param rebuild the rebuild
-     * @param partition which partition is filled
      * @param stream the stream that events must have been appended to
-     * @param own tells which entities are the partition's
-     * @param backfillCutoff what is left to the child's cursor
+     * @param own selects the partition's entities
+     * @param backfillCutoff identifies the events that are left to the child's cursor
      */
     HistoryReader(
             History history,
@@ -86,10 +84,9 @@ final class HistoryReader implements Log {
     }
 
     /**
-     * Goes back to the place that is stored.
+     * Restarts from the stored progress, and returns the position of the next record.
      *
-     * @param cursor where the child's cursor stands
-     * @return the position of what comes there
+     * @param cursor the position of the child's cursor
      */
     long restart(long cursor) {
         place = history.place(rebuild, partition);
@@ -104,26 +101,25 @@ final class HistoryReader implements Log {
         return begin;
     }
 
-    /** Whether nothing of the history is left, and that is stored. */
+    /** Returns whether the backfill is complete and stored as such. */
     boolean isThrough() {
         return place.through() && !unstored;
     }
 
-    /** The place that is to be stored, if there is one. */
+    /** Returns the progress that has yet to be stored, if any. */
     Optional<Place> unstored() {
         return unstored ? Optional.of(place) : Optional.empty();
     }
 
-    /** Notes that the store knows the place. */
+    /** Records that the progress is stored. */
     void stored() {
         unstored = false;
     }
 
     /**
-     * Takes in how far the cursor is: where all of the page is settled, the place behind it is to be stored.
+     * Advances the progress if the cursor has settled the whole page.
      *
-     * @param position where it stands
-     * @param applied says how many events took effect since it was asked last
+     * @param applied supplies the number of events applied since its last call
      */
     void settled(long position, LongSupplier applied) {
         Place next = behind;
@@ -153,10 +149,10 @@ final class HistoryReader implements Log {
 
     @Override
     public Optional<Event> event(EntityRef entity, long version) {
-        throw new UnsupportedOperationException("a cursor asks for no single event");
+        throw new UnsupportedOperationException("a cursor does not read single events");
     }
 
-    /** MUST leave everything as it is when a read fails: it is tried again, with less. */
+    /** MUST leave the state unchanged if a read fails, because the cursor retries with a smaller batch. */
     private void next(int limit, long bytes) {
         if (entities.isEmpty()) {
             readNames();
@@ -182,14 +178,15 @@ final class HistoryReader implements Log {
     }
 
     /**
-     * An entity of which an event is left to the cursor MUST end with that page. Another look may find less on its way, since gates rise
-     * and retention removes records: a later event would be taken from the history, and the gate would drop the one that was left.
+     * An entity with an event left to the cursor MUST end with this page. A later scan may find less in transit, since
+     * gates advance and retention removes records. A later event would then come from the history, and the gate would
+     * drop the earlier one.
      */
     private boolean isLeftToCursor(long entity, Page read) {
         return read.records().stream().anyMatch(record -> record.entityNo() == entity && backfillCutoff.has(record));
     }
 
-    /** How many events the entity that a page ends with has behind it. */
+    /** Returns how many events of the page's last entity follow the page. */
     private static long unread(List<Numbered> some, Page read) {
         return some.stream()
                 .filter(one -> one.no() == read.entity())
@@ -222,7 +219,7 @@ final class HistoryReader implements Log {
         return new Place(place.step() + 1, entity, version, place.examined() + examined, 0, through);
     }
 
-    /** Gives the records the next positions. */
+    /** Makes the records the current page, and assigns them the next positions. */
     private void turn(List<LogRecord> records) {
         begin += page.size();
         List<LogRecord> placed = new ArrayList<>(records.size());

@@ -27,14 +27,14 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Fills one partition of a child from the history: a cursor like any other, that reads another log. What it does about events that
- * fail, stores that are down and leases that are lost is what every cursor does.
+ * Backfills one partition of a child by running an ordinary cursor over the history. Failing events, outages and lost
+ * leases are handled as in any cursor.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public final class PartitionBackfill<T> {
 
-    /** An entity that fails is set aside soon: all behind it wait, and it can be asked for again when they are through. */
+    /** Parks a failing entity early, because all later entities wait for it. It can be requeued after the backfill. */
     private static final int ATTEMPTS = 2;
 
     private static final Duration BACKOFF = Duration.ofMillis(100);
@@ -51,16 +51,13 @@ public final class PartitionBackfill<T> {
     private final CursorWorker<T> worker;
 
     /**
-     * What is filled, and how.
+     * Describes the partition to backfill.
      *
-     * @param lease the lease of the child's partition
-     * @param attachment the child's attachment
-     * @param serving the attachment of the child that serves: another one for a copy
-     * @param partition the partition
-     * @param rebuild the rebuild that the attachment belongs to
+     * @param serving the attachment of the serving generation, which differs from {@code attachment} when rebuilding
+     *     beside it
      * @param stream the stream that events must have been appended to
-     * @param own tells which entities are the partition's
-     * @param above who publishes on the way to it, from the top, each with the partitions that it reads
+     * @param own selects the partition's entities
+     * @param above the upstream children from the root down, each with the partitions that it reads
      */
     public record Part(
             Lease lease,
@@ -73,12 +70,9 @@ public final class PartitionBackfill<T> {
             Map<Attachment, List<StreamPartition>> above) {}
 
     /**
-     * Makes a filler.
+     * Creates a backfill.
      *
-     * @param part what it fills
-     * @param store the store
-     * @param childRuntime what the child drives, with all filters on the way of its events
-     * @param cursorContext what all cursors of the node share
+     * @param childRuntime the child's runtime, with all filters on the delivery path
      */
     public PartitionBackfill(Part part, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
         this.lease = part.lease();
@@ -99,7 +93,7 @@ public final class PartitionBackfill<T> {
                 childRuntime,
                 cursorContext.with(logCache, hasty(cursorContext.settings())),
                 () -> {});
-        // nobody tells it of a lost connection: each page begins with what is stored
+        // This worker is not notified of a lost connection, so each page starts from stored state.
         worker.trust(false);
     }
 
@@ -116,34 +110,25 @@ public final class PartitionBackfill<T> {
                 .retryBackoff(backoff.compareTo(BACKOFF) < 0 ? backoff : BACKOFF);
     }
 
-    /**
-     * Makes the cursor of a copy that is filled, and does not serve yet.
-     *
-     * @param <T> the transaction handle of the store
-     * @param part what was filled
-     * @param store the store
-     * @param childRuntime what the copy drives
-     * @param cursorContext what all cursors of the node share
-     * @return the cursor
-     */
+    /** Creates the cursor of a generation that is backfilled but not serving yet. */
     public static <T> Worker following(
             Part part, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
         return ShadowCursorWorker.of(part, store, childRuntime, cursorContext);
     }
 
-    /** Whether nothing of the history is left, and that is stored. */
+    /** Returns whether the backfill is complete and stored as such. */
     boolean isThrough() {
         return reader.isThrough();
     }
 
-    /** Does one step, and stores the place behind a page that is settled. */
+    /** Runs one step, and stores the progress after a settled page. */
     NextStep step() throws Exception {
-        // MUST come first: once the partition is through, what is parked is the log's, whose cursor counts it
+        // MUST come first: once the backfill is complete, parked events belong to the log's cursor, which counts them.
         cursors.begin(attachment, partition);
         if (isThrough()) {
             return NextStep.NOW;
         }
-        // what it remembers of where a log ends is not so of this one: the next page may have nothing for the child
+        // The cached end of the log does not apply here: a page may be empty for this child although more follow.
         logCache.clear();
         NextStep nextStep = worker.step();
         reader.settled(worker.position(), cursors::takeApplied);

@@ -20,18 +20,17 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes a rebuild from one state to the next, on one node of all, and tells how far it is. The partitions are filled by their owners
- * ({@link BackfillWorker}).
- *
- * <p>A worker is for one state: whatever changes makes the reconciler begin another, with what it has read then. What it does in a
- * state is done before the next is stored, so a crash between the two does it again.
+ * Advances a rebuild through its states and reports its progress, on one node of the cluster. The partitions' owners
+ * run the backfill ({@link BackfillWorker}).
+ * <p>Each coordinator handles one state: after a change, the reconciler starts a new one with the current layout. A
+ * state's action completes before the next state is stored, so a crash in between repeats the action.
  */
 public final class RebuildCoordinator implements Worker {
 
     private static final SafeLogger LOG = SafeLogger.of(RebuildCoordinator.class);
     private static final Duration LOOK = Duration.ofMillis(200);
 
-    /** What both copies are on their way to apply needs a moment. */
+    /** Gives both generations time to apply events in transit. */
     private static final Duration WHILE_COMPARING = Duration.ofMillis(20);
 
     private static final long TOLD = Duration.ofSeconds(1).toNanos();
@@ -49,63 +48,42 @@ public final class RebuildCoordinator implements Worker {
 
     private long told;
     private long logged;
-    /** Whether the store was emptied, and nobody has asked yet whether that was in time. */
+    /** Whether the derived store was reset, and it is not yet confirmed that the reset preceded the backfill. */
     private boolean touched;
-    /** Whether it was not, and the rebuild is still to begin anew. */
+    /** Whether the reset came too late, and the rebuild has yet to restart. */
     private boolean lacking;
 
     private boolean waited;
     private @Nullable GenerationComparison generationComparison;
 
-    /** The derived store of the child. */
+    /** The operations that a rebuild needs on the child's derived store. */
     public interface Derived {
 
-        /**
-         * Empties it.
-         *
-         * @throws Exception if it can't be; it is tried again
-         */
+        /** Empties the store. The coordinator retries after a failure. */
         void reset() throws Exception;
 
         /**
-         * Begins the rebuild anew, whether it is under way or done.
+         * Restarts the rebuild, whether it is in progress or complete.
          *
-         * @throws StartRefusedException if that can't be now
+         * @throws StartRefusedException if a rebuild cannot start now
          */
         void again();
 
-        /** {@return whether a call that began before copies changed places, or were called off, may still write to one} */
+        /** Returns whether a call that began before the generation switch or cancellation may still write. */
         boolean isInUse();
 
-        /**
-         * Drops a copy.
-         *
-         * @param generation its number
-         * @throws Exception if it can't be; it is tried again
-         */
+        /** Drops a generation. The coordinator retries after a failure. */
         void drop(int generation) throws Exception;
 
-        /**
-         * Begins to compare the copy that a drill has filled with the one that serves.
-         *
-         * @return the comparison
-         * @throws Exception if the copy can't be opened; it is tried again
-         */
+        /** Starts comparing a drill's generation with the serving one. The coordinator retries after a failure. */
         GenerationComparison compare() throws Exception;
     }
 
     /**
-     * Makes the worker of a rebuild.
+     * Creates the coordinator for a rebuild's current state.
      *
-     * @param lease its lease
-     * @param rebuild the rebuild as it is now
-     * @param history where it is kept
-     * @param store the child's derived store
-     * @param settings the numbers
-     * @param longestLease the longest that a live node has: so long one may go on without having seen that copies changed places
-     * @param platform the clock
-     * @param listener hears of its progress
-     * @param leaseGuard whether the lease may still be used
+     * @param longestLease the longest lease of a live node, which bounds how long a node may act without seeing a
+     *     generation switch
      */
     public RebuildCoordinator(
             Lease lease,
@@ -157,9 +135,9 @@ public final class RebuildCoordinator implements Worker {
     }
 
     /**
-     * Whoever stands still for longer than its lease, and then empties the store, takes away what others have filled since: no lease of
-     * ours keeps anybody from writing to a foreign store. So does who is still emptying it when the child has been detached and attached
-     * again. The child is marked first: whatever happens to this process, it is known that its store lacks something.
+     * Recovers from a late reset. Leases cannot fence writes to an external store, so a node that pauses beyond its
+     * lease and then resets the store erases what other nodes have backfilled. So does a reset that outlasts a detach
+     * and reattach. The child is marked first, so that the need for a rebuild survives a crash of this process.
      */
     private void mend() {
         lacking = lacking || history.emptied(lease, rebuild);
@@ -170,16 +148,16 @@ public final class RebuildCoordinator implements Worker {
         touched = false;
     }
 
-    /** Nobody can fill the store of a child that is paused by now: that is left to whoever resumes it. */
+    /** A child that has been paused meanwhile cannot be rebuilt. That is left to the operator who resumes it. */
     private void again() {
         try {
             store.again();
             LOG.warn(
-                    "child={} begins its rebuild anew: its store was still being emptied while others filled it",
+                    "child={} restarts its rebuild: its store was still being emptied while other nodes backfilled it",
                     rebuild.child());
         } catch (StartRefusedException refused) {
             LOG.warn(
-                    "child={} needs a rebuild, since its store was still being emptied while others filled it. None began by itself: {}",
+                    "child={} needs a rebuild, since its store was still being emptied while other nodes backfilled it. The automatic restart was refused: {}",
                     rebuild.child(),
                     refused.getMessage());
         }
@@ -221,7 +199,7 @@ public final class RebuildCoordinator implements Worker {
         return untilReplaced();
     }
 
-    /** The database was away when the store had been emptied: nobody has asked yet whether others had filled it by then. */
+    /** Checks for a late reset if a database outage has prevented the check so far. */
     @Override
     public void finish() {
         if (touched) {
@@ -229,7 +207,7 @@ public final class RebuildCoordinator implements Worker {
         }
     }
 
-    /** Looks on: a crash may undo the step to the next state before the reconciler has seen that. */
+    /** Keeps polling, because a crash may undo the state change before the reconciler sees it. */
     private NextStep untilReplaced() {
         return NextStep.idleFor(settings.reconcileInterval());
     }
@@ -248,7 +226,7 @@ public final class RebuildCoordinator implements Worker {
         try {
             store.drop(rebuild.generation());
         } catch (Exception failure) {
-            // the cause of a drill is what it has found
+            // A drill's cause holds its findings, and must not be overwritten.
             if (rebuild.form() != Rebuild.Form.DRILL) {
                 history.blame(
                         lease,
@@ -287,7 +265,7 @@ public final class RebuildCoordinator implements Worker {
     private void report(Rebuild end) {
         listener.rebuilding(end);
         if (end.parked() > 0) {
-            LOG.warn("rebuilt {}: see to what is parked, and requeue it", end);
+            LOG.warn("rebuilt {}: fix the parked entities and requeue them", end);
         } else if (end.cause().isPresent()) {
             LOG.warn("the drill of {} found a difference: rebuild it", end);
         } else {

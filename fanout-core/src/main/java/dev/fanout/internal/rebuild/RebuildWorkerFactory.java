@@ -39,15 +39,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the workers of rebuilds on one node.
+ * Creates the rebuild workers of one node.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry) {
 
     private static final SafeLogger LOG = SafeLogger.of(RebuildWorkerFactory.class);
 
-    /** What owns a child's partition: its cursor, and what comes before it. */
+    /** Wraps a partition's cursor in a worker that first runs any pending backfill. */
     public Worker before(
             Worker cursor,
             Lease lease,
@@ -81,7 +81,7 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
                 });
     }
 
-    /** The generation that readers are to use, as stored now; a detached child has one, too. */
+    /** Reads the serving generation from the store. A detached child has one too. */
     private int serving(String child) {
         return store.attachments().all().stream()
                 .map(Attachments.Stored::attachment)
@@ -121,7 +121,7 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
                 above(stream, layout));
     }
 
-    /** Who publishes on the way to a stream, from the top. */
+    /** Returns the children upstream of a stream, from the root down. */
     private static Map<Attachment, List<StreamPartition>> above(Layout.Stream stream, Layout layout) {
         Map<Attachment, List<StreamPartition>> above = new LinkedHashMap<>();
         layout.feeding(stream).ifPresent(parent -> {
@@ -136,7 +136,7 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
         return above;
     }
 
-    /** What takes a rebuild from state to state. */
+    /** Creates the coordinator of a rebuild. */
     public Worker worker(
             Lease lease,
             LeaseResources.Rebuild<T> rebuild,
@@ -209,18 +209,18 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
         public void drop(int dropped) throws Exception {
             int serving = serving(child.name());
             if (serving == dropped) {
-                return; // its stream was deleted meanwhile, and it begins anew with the first copy
+                return; // the stream was deleted meanwhile, and the child restarted at the first generation
             }
             Generations<?> copies = ProjectionCapabilities.generations(child);
             if (copies != null) {
                 if (serving > dropped) {
-                    // readers use the old one for as long as this has failed everywhere
+                    // If activation has failed on every node, readers still use the old generation.
                     ProjectionGeneration.activate(copies, () -> serving(child.name()));
                 }
                 copies.drop(dropped);
             } else {
                 LOG.warn(
-                        "copy={} of child={} is left behind, since no live process runs the child with Generations: drop it by hand",
+                        "copy={} of child={} is left behind, since no live process runs the child with Generations: drop it manually",
                         dropped,
                         child.name());
             }
@@ -229,7 +229,7 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
         @Override
         public GenerationComparison compare() throws Exception {
             Inspectable<?> copies = (Inspectable<?>) Objects.requireNonNull(ProjectionCapabilities.generations(child));
-            copies.open(rebuild.generation()); // where it got no event, nobody has
+            copies.open(rebuild.generation()); // not opened yet if it received no event
             Attachment serving = layout.attachment(child.name()).orElseThrow();
             Attachment copy = layout.attachment(Attachment.copyOf(child.name(), rebuild.generation()))
                     .orElseThrow();

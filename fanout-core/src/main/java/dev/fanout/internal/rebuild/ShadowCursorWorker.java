@@ -21,8 +21,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The cursor of a copy that does not serve yet: it follows that of the child which does, and never overtakes it. So what the child has not
- * been delivered is new when the copy takes its place, and to the copy nothing is: the child has seen to what is done once.
+ * Runs the cursor of a generation that is not serving yet. It trails the serving generation's cursor and never passes
+ * it. Its events are therefore all replays, whose once-only side effects have already run, and events that the child
+ * has not received are still new after the switch.
  */
 final class ShadowCursorWorker implements Worker {
 
@@ -58,7 +59,7 @@ final class ShadowCursorWorker implements Worker {
         return worker.name();
     }
 
-    /** Nobody tells it when the other cursor moves. */
+    /** Polls, because nothing signals this worker when the serving cursor advances. */
     @Override
     public NextStep step() throws Exception {
         logCache.clear();
@@ -66,7 +67,7 @@ final class ShadowCursorWorker implements Worker {
         return nextStep.nanos() > LOOK ? new NextStep(LOOK, nextStep.idle()) : nextStep;
     }
 
-    /** The log as far as the serving child has come. */
+    /** The log, truncated at the serving generation's cursor. */
     private record Followed(Log log, Cursors<?> cursors, Attachment serving, boolean effects) implements Log {
 
         @Override

@@ -8,14 +8,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What lets events through to a child: what is declared in words and then, for what is left, a registered function.
+ * Selects a child's events: applies the declarative filter first, then the registered function.
  *
  * @param words the declarative filter, if any
- * @param function the function, if any
+ * @param function the filter function, if any
  */
 public record ChildFilter(@Nullable Filter words, @Nullable Predicate<Event> function) implements Predicate<Event> {
 
-    /** Lets everything through. */
+    /** Accepts every event. */
     public static final ChildFilter ALL = new ChildFilter(null, null);
 
     @Override
@@ -23,21 +23,17 @@ public record ChildFilter(@Nullable Filter words, @Nullable Predicate<Event> fun
         return passesWords(event) && (function == null || function.test(event));
     }
 
-    /** The same, but the function has only as long as a call of a projection. */
+    /** Tests an event, limiting the function to the handler timeout. */
     public boolean test(Event event, CallWatchdog callWatchdog) {
         return passesWords(event) && (function == null || callWatchdog.test(function, event));
     }
 
-    /** Whether what is declared in words lets an event through: our code, which always returns. */
+    /** Tests only the declarative filter, which runs no user code and needs no timeout. */
     public boolean passesWords(Event event) {
         return words == null || words.passes(event);
     }
 
-    /**
-     * Returns whether there is nothing to decide.
-     *
-     * @return true if everything passes
-     */
+    /** Returns whether there is no filter, so that every event passes. */
     public boolean isAll() {
         return words == null && function == null;
     }

@@ -10,10 +10,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The children that this process can run: those declared when it was built, and those handed in since. Safe for use by many
- * threads.
+ * Holds the declarations of this process's children, from the builder or attached later. Thread-safe.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public final class ChildRegistry<T> {
 
@@ -25,26 +24,18 @@ public final class ChildRegistry<T> {
         all = List.copyOf(declared);
     }
 
-    /**
-     * Returns all of them.
-     *
-     * @return the declarations, a list that never changes
-     */
+    /** Returns an immutable snapshot of the declarations. */
     public List<ChildSpec<T>> all() {
         return all;
     }
 
-    /**
-     * Finds one.
-     *
-     * @param child its name
-     * @return its declaration, if this process has one
-     */
     public Optional<ChildSpec<T>> find(String child) {
         return all.stream().filter(spec -> spec.name().equals(child)).findFirst();
     }
 
-    /** Whether it declares a child on the stream where that hangs now, and so tells how far it is, whoever runs it. */
+    /**
+     * Returns whether this process declares the child on its current stream, and so reports its lag wherever it runs.
+     */
     public boolean sees(Place place) {
         return find(place.child())
                 .filter(spec -> place.stream().equals(spec.stream()))
@@ -59,7 +50,7 @@ public final class ChildRegistry<T> {
         return Set.copyOf(all.stream().map(ChildSpec::name).toList());
     }
 
-    /** Adds a declaration, or puts it in the place of the one before. */
+    /** Adds or replaces a declaration. */
     public synchronized void put(ChildSpec<T> spec) {
         specs.put(spec.name(), spec);
         all = List.copyOf(specs.values());

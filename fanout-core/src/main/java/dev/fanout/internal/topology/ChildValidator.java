@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What a child may be declared as, judged by itself and by the streams that are declared beside it. */
+/** Validates a child's declaration on its own and against the declared streams. */
 public final class ChildValidator {
 
     private ChildValidator() {}
@@ -34,14 +34,14 @@ public final class ChildValidator {
         if (child.concurrency() > 1 || child.isLatestOnly()) {
             throw new StartRefusedException("child '" + child.name() + "' is a queue and declares "
                     + (child.isLatestOnly() ? "latestOnly()" : "concurrency " + child.concurrency())
-                    + ": its instances get every event that they match; how many they work on is said by"
+                    + ": its instances get every event that they match; set their concurrency with"
                     + " InstanceSpec.inFlight(..)");
         }
     }
 
     private static void checkStream(ChildSpec<?> child, Collection<StreamSpec> streams) {
         if (find(child.stream(), streams).isEmpty()) {
-            String problem = "child '" + child.name() + "' hangs on stream '" + child.stream()
+            String problem = "child '" + child.name() + "' reads stream '" + child.stream()
                     + "', which is not declared; declared streams: " + names(streams);
             throw new StartRefusedException(
                     child.origin() == null
@@ -67,7 +67,7 @@ public final class ChildValidator {
             throw new StartRefusedException(
                     "stream '" + target.name() + "' declares entities(" + String.join(", ", target.entityTypes())
                             + ") and is a child of stream '" + child.stream() + "' (by child '" + child.name()
-                            + "'): a stream with a parent takes no appends; take its entities(..) away");
+                            + "'): a stream with a parent takes no appends; remove its entities(..)");
         }
         if (child.concurrency() > 1 || child.isLatestOnly()) {
             throw new StartRefusedException("child '" + child.name() + "' publishes to stream '" + target.name()

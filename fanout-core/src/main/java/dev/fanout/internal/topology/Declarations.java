@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
-/** What a process declares, as a store takes it. */
+/** Converts a process's declarations to the form that the store SPI takes. */
 public final class Declarations {
 
     private Declarations() {}
@@ -36,8 +36,9 @@ public final class Declarations {
     }
 
     /**
-     * Whether a child is attached as it is declared: another process may have attached it anew as something else. MUST compare what
-     * opening a store does: the code of another kind of child would move the cursor, and its events be missed.
+     * Returns whether an attachment matches a declaration; another process may have reattached the child differently.
+     * MUST compare the same fields as opening the store does: otherwise the wrong kind of child would advance the
+     * cursor, and events would be missed.
      */
     public static boolean fits(ChildSpec<?> child, Layout.Attachment attachment, Layout layout) {
         OptionalInt target = attachment.target();
@@ -50,7 +51,7 @@ public final class Declarations {
         return layout.stream(stream).map(Layout.Stream::name).orElse("");
     }
 
-    /** As JSON: the words, the name of the function, or a list of both. */
+    /** Returns JSON: the declarative filter, the function's name, or an array of both. */
     private static @Nullable String filter(ChildSpec<?> child) {
         Filter words = child.filter();
         String function = child.filterFunction() == null ? null : "\"" + child.filterFunction() + "\"";
@@ -60,7 +61,7 @@ public final class Declarations {
         return "[" + words.json() + ", " + function + "]";
     }
 
-    /** The identity of an attachment: 8 random bytes, in hex. */
+    /** Generates the identity of an attachment: 8 random bytes, in hex. */
     public static String epoch(Platform platform) {
         String hex = Long.toHexString(platform.random());
         return "0".repeat(16 - hex.length()) + hex;

@@ -9,23 +9,25 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The way of events to a child: from the stream that they are appended to, through the children that publish them on.
+ * The path of events to a child, from the stream that they are appended to through the children that forward them.
  *
  * @param root the stream that events are appended to
- * @param links the child first, then what publishes to its stream, and so on upwards
+ * @param links the child first, then the child that publishes to its stream, and so on upstream
  */
 public record DeliveryPath(String root, List<Link> links) {
 
     /**
-     * A child on the way.
+     * A child on the path.
      *
-     * @param child its name
-     * @param childFilter what it lets through; everything where only other processes know what that is
-     * @param isKnown whether this process declares it, and not otherwise than it is attached
+     * @param childFilter its filter; accepts everything if only other processes know the filter
+     * @param isKnown whether this process declares the child as it is attached
      */
     public record Link(String child, ChildFilter childFilter, boolean isKnown) {}
 
-    /** MUST go by what is attached where that differs from what is declared here: that way may begin at another stream. */
+    /**
+     * Resolves the path. MUST prefer the attachment where it differs from the local declaration, because its root may
+     * differ.
+     */
     public static <T> DeliveryPath to(
             ChildSpec<T> child, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry, Layout layout) {
         List<Link> links = new ArrayList<>();
@@ -56,37 +58,39 @@ public record DeliveryPath(String root, List<Link> links) {
         return new DeliveryPath(stream, List.copyOf(links));
     }
 
-    /** The way to a child with all its filters: where only others know one, this process can't tell what the child would have got. */
+    /**
+     * Resolves the path and requires all its filters: without them, this process cannot determine the child's events.
+     */
     public static <T> DeliveryPath whole(
             ChildSpec<T> child, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry, Layout layout) {
         DeliveryPath deliveryPath = to(child, engineConfig, childRegistry, layout);
         List<String> unknown = deliveryPath.unknown();
         if (unknown.contains(child.name())) {
             throw new StartRefusedException("child '" + child.name()
-                    + "' can't be rebuilt by this process: it was attached anew with another stream, kind or target than is"
+                    + "' can't be rebuilt by this process: it was reattached with another stream, kind or target than is"
                     + " declared here");
         }
         if (!unknown.isEmpty()) {
             throw new StartRefusedException(
-                    "child '" + child.name() + "' can't be rebuilt by this process: its events come by " + unknown
+                    "child '" + child.name() + "' can't be rebuilt by this process: its events pass through " + unknown
                             + ", whose filters only other processes know; declare them here, too, as they are attached");
         }
         return deliveryPath;
     }
 
-    /** The children on it that only other processes know. */
+    /** Returns the children on the path that only other processes declare. */
     public List<String> unknown() {
         return links.stream().filter(link -> !link.isKnown()).map(Link::child).toList();
     }
 
-    /** The filters from the root down, as events meet them: none need be prepared for what one before it keeps out. */
+    /** Returns the filters from the root down, so that no filter sees an event that an upstream filter rejects. */
     public List<ChildFilter> filters() {
         List<ChildFilter> filters = new ArrayList<>();
         links.stream().map(Link::childFilter).filter(one -> !one.isAll()).forEach(one -> filters.add(0, one));
         return filters;
     }
 
-    /** What lets events through on the whole way. */
+    /** Returns the combined filter of the whole path. */
     public ChildFilter childFilter() {
         List<ChildFilter> filters = filters();
         if (filters.size() <= 1) {
@@ -95,7 +99,7 @@ public record DeliveryPath(String root, List<Link> links) {
         return new ChildFilter(null, event -> filters.stream().allMatch(one -> one.test(event)));
     }
 
-    /** The stream that a child's events are appended to: its own, or the one that feeds it, at any depth. */
+    /** Returns the stream that a child's events are appended to: its own stream, or that stream's topmost ancestor. */
     public static int rootStream(Layout layout, Layout.Attachment child) {
         int stream = child.stream();
         Optional<Layout.Attachment> feeding = layout.stream(stream).flatMap(layout::feeding);

@@ -20,21 +20,14 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * What an engine is made of, checked and complete.
+ * The validated, complete configuration of an engine.
  *
- * @param streams the declared streams
- * @param children the declared children
  * @param filters the registered filter functions, by name
- * @param instanceFilters what makes the filter functions of queues' instances, by name
- * @param settings the numbers
- * @param memoryBudget how the memory is divided
- * @param lagLimits what is late, and what is stuck
- * @param codec what encodes and decodes documents
- * @param listener who hears of everything
- * @param nodeName this node's name, for people
+ * @param instanceFilters the factories of queue instances' filter functions, by name
+ * @param nodeName this node's display name
  * @param warnings limits warnings that can occur once per entity
- * @param interceptors runs around appends and calls of user code
- * @param <T> the transaction handle of the store
+ * @param interceptors run around appends and calls of user code
+ * @param <T> the store's transaction handle
  */
 public record EngineConfig<T>(
         List<StreamSpec> streams,
@@ -59,11 +52,9 @@ public record EngineConfig<T>(
     }
 
     /**
-     * Returns what lets events through to a child.
+     * Returns a child's filter.
      *
-     * @param child the child
-     * @return its filters
-     * @throws StartRefusedException if it filters by a function that is not registered
+     * @throws StartRefusedException if the child uses a function that is not registered
      */
     public ChildFilter childFilter(ChildSpec<T> child) {
         String function = child.filterFunction();

@@ -16,9 +16,9 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of a derived store that is not the first one.
+ * Wraps the projection of a generation other than the first, and opens it lazily.
  *
- * @param <P> what fills it
+ * @param <P> the projection type
  */
 public abstract sealed class ProjectionGeneration<P> {
 
@@ -35,17 +35,12 @@ public abstract sealed class ProjectionGeneration<P> {
         this.generation = generation;
     }
 
-    /** A child's projection, of whichever kind; null for a stream or a queue. */
+    /** Returns a child's projection of either kind, or null for a stream or queue. */
     public static @Nullable Object projectionOf(ChildSpec<?> child) {
         return child.kind() == Kind.TRANSACTIONAL ? child.transactional() : child.projection();
     }
 
-    /**
-     * Returns a child's declaration with the projection of a generation.
-     *
-     * @param child the child as declared, which is generation 0
-     * @param generation which one
-     */
+    /** Returns a child's declaration with the projection of a generation. The declared projection is generation 0. */
     public static <T> ChildSpec<T> of(ChildSpec<T> child, int generation) {
         Generations<?> store = generation == 0 ? null : ProjectionCapabilities.generations(child);
         if (store == null) {
@@ -62,8 +57,8 @@ public abstract sealed class ProjectionGeneration<P> {
     }
 
     /**
-     * Opens the copy that a transactional child fills, if it is not the first. MUST come before any transaction that writes to it: opening
-     * takes a connection, and deliveries that wait for it might hold all that the pool has.
+     * Opens a transactional child's generation, unless it is the first. MUST precede any transaction that writes to it:
+     * opening needs a connection, and the deliveries waiting for it could hold the whole pool.
      */
     public static void openTables(ChildSpec<?> child) throws Exception {
         if (child.transactional() instanceof Tables<?> tables) {
@@ -71,7 +66,7 @@ public abstract sealed class ProjectionGeneration<P> {
         }
     }
 
-    /** Lets readers use it, once on this node. */
+    /** Switches readers to the serving generation, once per node. */
     public synchronized void activate(IntSupplier serving) throws Exception {
         if (!serves) {
             opened(); // for the deliveries that follow: see openTables
@@ -80,7 +75,9 @@ public abstract sealed class ProjectionGeneration<P> {
         }
     }
 
-    /** MUST ask again afterwards: a node that stood still may have sent readers back to a copy that others have replaced since. */
+    /**
+     * MUST reread the serving generation afterwards: a paused node may have switched readers back to a replaced one.
+     */
     public static void activate(Generations<?> store, IntSupplier serving) throws Exception {
         int active = 0;
         for (int next = serving.getAsInt(); next > active; next = serving.getAsInt()) {
@@ -99,15 +96,18 @@ public abstract sealed class ProjectionGeneration<P> {
         return known;
     }
 
-    /** One of another kind than the child's counts as not opened. */
+    /** Throws for a projection of the wrong kind, so that the generation counts as not opened. */
     abstract P cast(Object projection);
 
-    /** An event that the projection does not know, an old one perhaps, must not stop the child as long as this copy does not serve. */
+    /**
+     * Parks an unknown, possibly obsolete, event while this generation is not serving, so that it cannot stop the
+     * child.
+     */
     synchronized Outcome said(Outcome outcome) {
         return outcome instanceof Outcome.Unknown unknown && !serves ? Outcome.park(unknown.why()) : outcome;
     }
 
-    /** Outside the database: opened when it is needed, by whichever call comes first. */
+    /** A generation in an external store, opened by the first call that needs it. */
     private static final class Foreign extends ProjectionGeneration<Projection> implements Projection {
 
         Foreign(Generations<?> store, int generation) {
@@ -129,13 +129,13 @@ public abstract sealed class ProjectionGeneration<P> {
             return isOpen() ? opened().apply(slab).stream().map(this::said).toList() : List.of(LATER);
         }
 
-        /** No event is to blame for a copy that can't be opened: none is set aside for it. */
+        /** A failure to open is not an event's fault, so it must not park any. */
         private boolean isOpen() {
             try {
                 opened();
                 return true;
             } catch (Exception failure) {
-                LOG.warn("copy={} can't be opened, and is tried again in {}", generation, LATER.after(), failure);
+                LOG.warn("copy={} can't be opened; retrying in {}", generation, LATER.after(), failure);
                 return false;
             }
         }
@@ -146,7 +146,7 @@ public abstract sealed class ProjectionGeneration<P> {
         }
     }
 
-    /** Within the database. */
+    /** A generation in the store's own database. */
     private static final class Tables<T> extends ProjectionGeneration<TransactionalProjection<T>>
             implements TransactionalProjection<T> {
 

@@ -7,12 +7,14 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Store;
 import java.util.stream.IntStream;
 
-/** What a child never was to get, because it was attached behind it, or one that publishes on its way was. */
+/** Determines which events a child never received because it, or a child upstream, was attached after them. */
 public final class StartPositions {
 
     private StartPositions() {}
 
-    /** The highest number of an entity of which it may lack older events; 0 where it was to get everything. */
+    /**
+     * Returns the highest entity number for which the child may lack older events; 0 if it started at the beginning.
+     */
     public static long lacksUpTo(Store<?> store, Layout layout, Attachment child) {
         long older = store.history()
                 .beginning(child.child())

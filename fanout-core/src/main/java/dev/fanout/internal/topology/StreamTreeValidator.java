@@ -13,13 +13,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** Streams and the children that publish from one to another: each stream has one parent at the most, and none is its own. */
+/** Checks that streams form a tree: each has at most one parent, and none is its own ancestor. */
 public final class StreamTreeValidator {
 
     private StreamTreeValidator() {}
 
     /**
-     * Refuses what is no tree.
+     * Validates the children that publish from one stream to another.
      *
      * @throws StartRefusedException if a stream has two parents, or there is a cycle
      */
@@ -32,7 +32,7 @@ public final class StreamTreeValidator {
                     throw new StartRefusedException(
                             "stream '" + child.target() + "' has two parents: '" + other.stream()
                                     + "' (by child '" + other.name() + "') and '" + child.stream() + "' (by child '"
-                                    + child.name() + "'); an entity must reach it by one way only");
+                                    + child.name() + "'); an entity must reach it by one path only");
                 }
             }
         }
@@ -44,12 +44,12 @@ public final class StreamTreeValidator {
         for (String at = stream; parents.containsKey(at); at = Objects.requireNonNull(parents.get(at).stream())) {
             if (!path.add(at)) {
                 throw new StartRefusedException("streams form a cycle: " + written(path, at)
-                        + "; a record would go round for ever: streams form a tree");
+                        + "; a record would circulate forever: streams must form a tree");
             }
         }
     }
 
-    /** From parent to child, and only what goes round. */
+    /** Formats only the cycle, from parent to child. */
     private static String written(Set<String> upwards, String again) {
         List<String> path = new ArrayList<>(upwards);
         path = new ArrayList<>(path.subList(path.indexOf(again), path.size()));

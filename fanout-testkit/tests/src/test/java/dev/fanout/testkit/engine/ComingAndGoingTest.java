@@ -222,7 +222,7 @@ class ComingAndGoingTest {
         assertThatThrownBy(() -> fanout.children()
                         .attach(ChildSpec.<MemoryTransaction>named("idle").of("assets")))
                 .isInstanceOf(StartRefusedException.class)
-                .hasMessageContaining("drives nothing");
+                .hasMessageContaining("has no destination");
         assertThatThrownBy(() -> fanout.children()
                         .attach(ChildSpec.<MemoryTransaction>named("lost")
                                 .of("nowhere")

@@ -228,7 +228,7 @@ class QueueTest extends ThreadedScene {
         change(fanout, "1", 1);
         await().atMost(LONG).until(() -> state(queue, "bad") == State.PARKED);
         assertThat(line("bad")).isEmpty();
-        assertThat(failed).first().asString().contains("made null of the config");
+        assertThat(failed).first().asString().contains("returned null for the config");
     }
 
     @Test

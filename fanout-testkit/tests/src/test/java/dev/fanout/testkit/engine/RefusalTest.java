@@ -87,8 +87,8 @@ class RefusalTest {
 
     @Test
     void a_child_without_a_stream_or_a_projection() {
-        assertRefused(b -> b.child("search", c -> c.projection(NONE)), "'search' hangs on no stream", "of(..)");
-        assertRefused(b -> b.child("search", c -> c.of("assets")), "'search' drives nothing", "projection(..)");
+        assertRefused(b -> b.child("search", c -> c.projection(NONE)), "'search' has no source stream", "of(..)");
+        assertRefused(b -> b.child("search", c -> c.of("assets")), "'search' has no destination", "projection(..)");
     }
 
     @Test

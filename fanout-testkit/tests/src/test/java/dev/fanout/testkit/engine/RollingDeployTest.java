@@ -251,7 +251,7 @@ class RollingDeployTest {
 
         assertThatThrownBy(() -> old.fanout.rebuilds().start("c"))
                 .isInstanceOf(StartRefusedException.class)
-                .hasMessageContaining("attached anew");
+                .hasMessageContaining("reattached");
     }
 
     @Test

@@ -112,7 +112,7 @@ class StartStopTest {
         assertThat(fanout.awaitApplied("search", appended, LONG)).isEqualTo(Applied.APPLIED);
         assertThat(refusal.join())
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("a thread of the application's");
+                .hasMessageContaining("an application thread");
         assertThat(fanout.close(LONG)).isTrue();
     }
 
