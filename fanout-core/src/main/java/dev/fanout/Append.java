@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says what to append to one entity. Immutable: every method returns a new value. Objects given as state or payload are encoded when
- * they are appended: leave them as they are until then.
+ * Describes the events and state to append to one entity. Immutable: each modifying method returns a copy. State and
+ * payload objects are encoded by {@code Fanout.append}, so do not change them before that call.
  *
  * <pre>{@code
  * Append.to("asset", assetId)
@@ -39,19 +39,19 @@ public final class Append {
     private final boolean historyOnly;
 
     /**
-     * A document as the caller gave it.
+     * A JSON document, given either as text or as an object to encode.
      *
-     * @param json the text, where the caller gave text; otherwise null
-     * @param value the object to encode, where the caller gave an object; may be null
+     * @param json the JSON text, or null if the caller gave an object
+     * @param value the object to encode if {@code json} is null; may be null
      */
     public record Content(@Nullable String json, @Nullable Object value) {
 
         /**
          * Returns the document as JSON that the database can store.
          *
-         * @param codec what encodes an object and checks text
+         * @param codec the codec that encodes an object or validates text
          * @return the JSON text
-         * @throws CodecException if it isn't JSON, or can't be encoded or stored
+         * @throws CodecException if the document is not valid JSON, or cannot be encoded or stored
          */
         public String encode(Codec codec) {
             if (json == null) {
@@ -65,8 +65,8 @@ public final class Append {
     /**
      * An event to append.
      *
-     * @param type what happened
-     * @param payload the facts
+     * @param type the event type
+     * @param payload the event data
      * @param deleted whether it is a tombstone
      */
     public record NewEvent(String type, Content payload, boolean deleted) {}
@@ -84,7 +84,7 @@ public final class Append {
     }
 
     /**
-     * Begins an append to an entity of the default tenant.
+     * Creates an append to an entity of the default tenant.
      *
      * @param type the entity's type
      * @param id the entity's id
@@ -96,9 +96,9 @@ public final class Append {
     }
 
     /**
-     * Begins an append to an entity.
+     * Creates an append to an entity.
      *
-     * @param entity which entity
+     * @param entity the entity
      * @return an append without events
      */
     public static Append to(EntityRef entity) {
@@ -122,13 +122,14 @@ public final class Append {
     }
 
     /**
-     * Carries the version of the application's own row. It must only grow per entity and may leave gaps (JPA's
-     * {@code @Version}: flush first); an append that would not raise it is refused as a conflict.
+     * Sets the version of the application's own row, such as JPA's {@code @Version} after a flush. It must increase
+     * with each append to the entity and may have gaps. An append that does not increase it fails with {@link
+     * VersionConflictException}.
      *
-     * <p>JPA does not raise its version on an update that changes nothing, on a delete, or between two appends. In those
-     * cases omit the source version, and flush and lock the row before the append.
+     * <p>JPA does not raise its version on an update that changes nothing, on a delete, or between two appends. In
+     * those cases omit the source version, and flush and lock the row before the append.
      *
-     * @param version the application's version
+     * @param version the row's version
      * @return the append
      */
     public Append sourceVersion(long version) {
@@ -160,8 +161,8 @@ public final class Append {
     /**
      * Adds an event.
      *
-     * @param type what happened, such as {@code asset.renamed}; 1 to 127 printable characters
-     * @param payload the object to encode as the facts; null for the JSON value {@code null}
+     * @param type the event type, such as {@code asset.renamed}; 1 to 127 printable characters
+     * @param payload the object to encode as the payload; null for the JSON value {@code null}
      * @return the append
      * @throws IllegalArgumentException if the type is not a valid name
      */
@@ -172,8 +173,8 @@ public final class Append {
     /**
      * Adds an event with JSON text as its payload.
      *
-     * @param type what happened
-     * @param json the facts
+     * @param type the event type
+     * @param json the event data
      * @return the append
      * @throws IllegalArgumentException if the type is not a valid name
      */
@@ -182,11 +183,12 @@ public final class Append {
     }
 
     /**
-     * Adds a tombstone of type {@code <entity type>.deleted} with the JSON value {@code null}, and clears the state.
-     * A later append to the entity brings it back with the next version.
+     * Adds a tombstone of type {@code <entity type>.deleted} with the JSON value {@code null}, and clears the state. A
+     * later append to the entity recreates it with the next version.
      *
      * @return the append
-     * @throws IllegalArgumentException if the entity's type has more than 119 characters: name the tombstone's type then
+     * @throws IllegalArgumentException if the entity's type has more than 119 characters: use {@link #deleted(String,
+     *     Object)} instead
      */
     public Append deleted() {
         String type = entity.type() + ".deleted";
@@ -199,10 +201,10 @@ public final class Append {
     }
 
     /**
-     * Adds a tombstone and clears the state. A later append to the entity brings it back with the next version.
+     * Adds a tombstone and clears the state. A later append to the entity recreates it with the next version.
      *
-     * @param type what happened
-     * @param payload the object to encode as the facts; null for the JSON value {@code null}
+     * @param type the event type
+     * @param payload the object to encode as the payload; null for the JSON value {@code null}
      * @return the append
      * @throws IllegalArgumentException if the type is not a valid name
      */
@@ -214,7 +216,7 @@ public final class Append {
      * Adds a header to every event of this append.
      *
      * @param name the header's name; 1 to 127 printable characters
-     * @param value its text; 0 to 8,192 characters
+     * @param value the header's value; 0 to 8,192 characters
      * @return the append
      * @throws IllegalArgumentException if either is invalid
      */
@@ -229,12 +231,12 @@ public final class Append {
     }
 
     /**
-     * Makes the append idempotent: of all appends to the entity with this key, the first writes, and the others return
-     * what it wrote ({@link Appended#repeated()}). Keys are kept as long as the events are.
+     * Makes the append idempotent. Only the first append to the entity with this key writes events. Later ones return
+     * the same events, with {@link Appended#repeated()} set. A key is kept as long as its events.
      *
-     * @param key the key, such as the id of the command that caused the append; 1 to 200 characters
+     * @param key the idempotency key, such as the id of the command that caused the append; 1 to 200 characters
      * @return the append
-     * @throws IllegalArgumentException if the key is empty, too long, or can't be stored
+     * @throws IllegalArgumentException if the key is empty, too long, or cannot be stored
      */
     public Append key(String key) {
         Draft draft = new Draft(this);
@@ -243,13 +245,14 @@ public final class Append {
     }
 
     /**
-     * Names the streams that the events go to, instead of those that carry the entity's type.
+     * Publishes the events to the given streams instead of the streams that carry the entity's type.
      *
-     * <p>A stream that has got a parent takes no appends. A running node hears of it; a process that only appends looks every
-     * ten seconds, within the transaction of such an append, which then takes three more round trips.
+     * <p>A stream that has a parent accepts no appends. A running node is notified when a stream gets a parent. A
+     * process that only appends checks every ten seconds, in the transaction of such an append, which then takes three
+     * more round trips.
      *
      * @param stream a declared stream
-     * @param more further ones
+     * @param more further declared streams
      * @return the append
      */
     public Append publish(String stream, String... more) {
@@ -262,9 +265,9 @@ public final class Append {
     }
 
     /**
-     * Keeps the events as history only: they go to no stream, on purpose. Without it, an append that reaches no
-     * stream is refused, since a forgotten route would be a silence that nobody notices. Together with {@link #publish}
-     * the append is refused too.
+     * Stores the events in the history without publishing them to any stream. Without this option, an append that
+     * reaches no stream is refused, so that a missing route does not go unnoticed. An append that also calls {@link
+     * #publish} is refused.
      *
      * @return the append
      */
@@ -274,11 +277,7 @@ public final class Append {
         return new Append(draft);
     }
 
-    /**
-     * Returns which entity this appends to.
-     *
-     * @return the entity
-     */
+    /** {@return the target entity} */
     public EntityRef entity() {
         return entity;
     }
@@ -291,7 +290,7 @@ public final class Append {
     /**
      * Returns the version that the entity must have before this append.
      *
-     * @return the version, if one was named
+     * @return the version, or empty if not set
      */
     public OptionalLong expecting() {
         return expecting;
@@ -300,7 +299,7 @@ public final class Append {
     /**
      * Returns the version of the application's own row.
      *
-     * @return the version, if one was named
+     * @return the version, or empty if not set
      */
     public OptionalLong sourceVersion() {
         return sourceVersion;
@@ -342,20 +341,12 @@ public final class Append {
         return key;
     }
 
-    /**
-     * Returns the streams named instead of the entity type's own.
-     *
-     * @return the names, empty where the type decides
-     */
+    /** {@return the streams given to {@link #publish}; empty if the entity's type selects the streams} */
     public Set<String> streams() {
         return streams;
     }
 
-    /**
-     * Returns whether the events go to no stream, on purpose.
-     *
-     * @return true after {@link #historyOnly()}
-     */
+    /** {@return whether {@link #historyOnly()} was called} */
     public boolean isHistoryOnly() {
         return historyOnly;
     }
@@ -372,7 +363,7 @@ public final class Append {
         return new Append(draft);
     }
 
-    /** The one mutable form, alive only inside a method above. */
+    /** A mutable copy of an append. It never leaves the method that creates it. */
     private static final class Draft {
         private final EntityRef entity;
         private OptionalLong expecting = OptionalLong.empty();

@@ -4,16 +4,16 @@ package dev.fanout;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says that an append was refused before anything was written, because of how or with what it was called: no live
- * transaction, a read-only or replica connection, a payload that is not JSON or too large, a stream that is not
- * declared, or no stream at all. The host's transaction is still usable, except where the database itself refused.
+ * Thrown when an append is refused before anything is written. Causes include a missing transaction, a read-only or
+ * replica connection, a payload that is too large or not JSON, an undeclared stream, and an append that reaches no
+ * stream. The application's transaction is still usable, unless the database itself rejected the statement.
  */
 public final class AppendRefusedException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param message what was refused, the rule, and the remedy
      */
@@ -22,10 +22,10 @@ public final class AppendRefusedException extends FanoutException {
     }
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param message what was refused, the rule, and the remedy
-     * @param cause what it follows from, or null
+     * @param cause the cause, or null
      */
     public AppendRefusedException(String message, @Nullable Throwable cause) {
         super(message, cause);

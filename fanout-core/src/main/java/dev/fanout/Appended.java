@@ -7,26 +7,26 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * What one append wrote, once its transaction commits.
+ * The result of one append. The events exist once the transaction commits.
  *
- * @param entity the entity appended to
+ * @param entity the target entity
  * @param events the events in order, at least one
- * @param streams the streams that the events go to; empty for history only. Of a repeat, those that the earlier append went to, as
- *     far as this process declares them
- * @param repeated whether the idempotency key had been used before: then these are the events of that earlier append
- *     and nothing was written now
+ * @param streams the streams that the events go to; empty for history only. For a repeated append, the streams of the
+ *     earlier append that this process declares
+ * @param repeated whether the idempotency key was already used; if so, nothing was written and these are the earlier
+ *     append's events
  */
 public record Appended(EntityRef entity, List<Id> events, Set<String> streams, boolean repeated) {
 
     /**
-     * Names one appended event.
+     * Identifies one appended event.
      *
-     * @param event the event's identity
-     * @param version the entity's version that it made
+     * @param event the event's id
+     * @param version the entity's version after the event
      */
     public record Id(UUID event, long version) {
 
-        /** Checks that the event is named. */
+        /** Checks that the event id is not null. */
         public Id {
             Objects.requireNonNull(event, "event");
         }
@@ -42,30 +42,27 @@ public record Appended(EntityRef entity, List<Id> events, Set<String> streams, b
         }
     }
 
-    /**
-     * Returns the entity's version after the append: what a later append would expect.
-     *
-     * @return the version of the last event
-     */
+    /** {@return the entity's version after the append, which the next append should expect} */
     public long version() {
         return last().version();
     }
 
     /**
-     * Returns the last event: a child that has applied it has applied all.
+     * Returns the last event. A child that has applied it has applied the whole append.
      *
-     * @return what names it
+     * @return the last event's id and version
      */
     public Id last() {
         return events.get(events.size() - 1);
     }
 
     /**
-     * Returns a short text that names the append, for a client to bring along when it reads: see {@link Reads}. Letters,
-     * digits, '-' and '_' only, so that it fits into a header, a cookie or a URL; some 40 characters (65 for several events) and a third more than what
-     * tenant, type, id and streams have. It grants nothing, but whoever decodes it reads these names.
+     * Returns a token that identifies this append, for a client to send with later {@linkplain Reads reads}. It
+     * contains only letters, digits, '-' and '_', so it fits in a header, cookie or URL. Its length is about 40
+     * characters (65 for several events) plus 4/3 of the length of the tenant, type, id and stream names. The token
+     * grants no access, but those names can be decoded from it.
      *
-     * @return the text, the same for the same append
+     * @return the token, which is always the same for the same append
      */
     public String token() {
         return Tokens.of(this);

@@ -1,33 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-/** What became of waiting for a child to apply an event. A value, not an exception: the caller then reads the primary. */
+/**
+ * The result of waiting for a child to apply an event. If the event is not applied yet, the caller can read the primary
+ * instead.
+ */
 public enum Applied {
 
     /** The child has applied the event, or a newer one of the same entity. */
     APPLIED,
 
     /**
-     * The child has set the entity aside, this event or an earlier one being at fault: it will be applied when somebody
-     * requeues it.
+     * The child has parked the entity because of this event or an earlier one. The event waits until it is requeued.
      */
     PARKED,
 
     /**
-     * The event never reaches the child: it went to none of the streams that lead there, a filter keeps it out, or its
-     * transaction was rolled back and somebody else's event has the version. There is nothing to wait for.
+     * The event will never reach the child. It was not published to a stream that leads there, a filter excludes it, or
+     * its transaction rolled back and another event has its version.
      */
     FILTERED,
 
-    /**
-     * The child is being rebuilt and has not come to the event: its store holds less than it should. What is awaited will be there
-     * when it has.
-     */
+    /** The child is being rebuilt and has not reached the event. Its store is incomplete until the rebuild ends. */
     REBUILDING,
 
     /**
-     * The time was up first. The event may be applied at any later moment; or never, if the child has missed it: it was discarded, its
-     * record was lost, or a rebuild in place was called off before it came to it.
+     * The timeout expired. The event may be applied later. It will never be applied if it was discarded, its record was
+     * lost, or a rebuild in place was cancelled before reaching it.
      */
     TIMED_OUT
 }

@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a table that was there before the library: one append for each, so that derived stores begin with everything
- * ({@link Rebuilds#importBaseline}).
+ * Reads the rows of a table that predates fanout, for {@link Rebuilds#importBaseline}. Each row becomes one append, so
+ * that derived stores start with the existing data.
  *
  * @param <T> the application's transaction handle
  */
@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 public interface Baseline<T> {
 
     /**
-     * One row.
+     * One row to import.
      *
-     * @param key its place in the order in which rows are read, such as its primary key as text
-     * @param append what it is as an event
+     * @param key the row's position in read order, such as its primary key as text
+     * @param append the append that represents the row
      */
     record Row(String key, Append append) {
 
@@ -30,23 +30,23 @@ public interface Baseline<T> {
     }
 
     /**
-     * Reads the next rows in the order of their keys. MUST lock them ({@code FOR SHARE}) where the application changes them
-     * meanwhile: a change then comes after the row's event, or is in it, and never before it.
+     * Reads the next rows in key order. If the application can change rows during the import, this method MUST lock
+     * them ({@code FOR SHARE}). Otherwise a stale baseline event could follow the event of a newer change.
      *
-     * @param tx the transaction in which their events are appended
-     * @param after the key of the last row that was read; null at the beginning
-     * @param limit how many at the most
-     * @return the rows behind that key; none at the end
-     * @throws Exception if they can't be read; the import ends, and can be taken up again
+     * @param tx the transaction in which the rows' events are appended
+     * @param after the key of the last row read, or null to start
+     * @param limit the maximum number of rows
+     * @return the rows after that key; empty at the end
+     * @throws Exception if the rows cannot be read; the import stops and can be resumed
      */
     List<Row> next(T tx, @Nullable String after, int limit) throws Exception;
 
     /**
-     * Counts all rows, for the progress.
+     * Counts all rows, for progress reports.
      *
      * @param tx a transaction
-     * @return how many; 0, the default, if nobody knows
-     * @throws Exception if they can't be counted
+     * @return the number of rows, or 0 (the default) if unknown
+     * @throws Exception if the rows cannot be counted
      */
     default long count(T tx) throws Exception {
         return 0;

@@ -4,10 +4,10 @@ package dev.fanout;
 import java.time.Duration;
 import java.util.Objects;
 
-/** What a number of the settings may be. */
+/** Range checks for settings. */
 final class Bounds {
 
-    /** Far more than any of them can mean, and far less than nanoseconds can count. */
+    /** Longer than any useful setting, and short enough not to overflow in nanoseconds. */
     private static final Duration LONGEST = Duration.ofDays(365);
 
     private Bounds() {}

@@ -6,26 +6,27 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Declares a child: the stream that it hangs on, what it drives, and what of the stream it gets. Immutable.
+ * Declares a child: the stream that it reads, the events that it receives, and the projection, queue or stream that it
+ * delivers to. Immutable.
  *
- * @param <T> the transaction handle of the store
+ * @param <T> the store's transaction handle
  */
 public final class ChildSpec<T> {
 
     /** The longest delay of a child. */
     public static final Duration LONGEST_DELAY = Duration.ofDays(365);
 
-    /** What a child drives, and how it keeps older events from overwriting newer ones. */
+    /** The target of a child, which also determines how it keeps older events from overwriting newer ones. */
     public enum Kind {
-        /** A projection behind the library's gate alone, written with the cursor after the acknowledgement. */
+        /** A projection protected only by fanout's gate, which is stored with the cursor after the acknowledgement. */
         PLAIN,
-        /** A projection whose store compares versions itself, so not even a write delayed out of our sight can win. */
+        /** A projection whose store compares versions itself, and so also rejects a late write from a paused node. */
         SELF_GATED,
-        /** A projection whose effect, gate and cursor are one transaction of the primary: exactly once. */
+        /** A projection whose effect, gate and cursor commit in one transaction on the primary: exactly once. */
         TRANSACTIONAL,
         /** Another stream, published to in the transaction that moves the cursor. */
         STREAM,
-        /** Waiting lines of many instances, filled in the transaction that moves the cursor. */
+        /** The queues of many instances, written in the transaction that moves the cursor. */
         QUEUE
     }
 
@@ -64,7 +65,7 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Begins a declaration.
+     * Creates a declaration.
      *
      * @param <T> the transaction handle of the store
      * @param name the child's name; its cursor, gate and leases are kept under it
@@ -76,7 +77,7 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Sets the stream that the child hangs on.
+     * Sets the stream that the child reads.
      *
      * @param parent a declared stream
      * @return the declaration
@@ -89,7 +90,7 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Drives a projection into a foreign store that can't compare versions.
+     * Delivers to a projection whose external store cannot compare versions.
      *
      * @param plain the projection
      * @return the declaration
@@ -101,9 +102,9 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Drives a projection into a foreign store that compares {@link Event#gateVersion()} itself and refuses older
-     * writes (external versioning, a compare-and-set script, {@code WHERE version < ?}). The strongest form for a
-     * store outside the database.
+     * Delivers to a projection whose external store compares {@link Event#gateVersion()} and rejects older writes, for
+     * example with external versioning, a compare-and-set script or {@code WHERE version < ?}. This is the strongest
+     * guarantee available for an external store.
      *
      * @param selfGated the projection
      * @return the declaration
@@ -115,7 +116,7 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Drives a projection into derived rows of the same database.
+     * Delivers exactly once to a projection that writes to tables in the primary database.
      *
      * @param inTransaction the projection
      * @return the declaration
@@ -127,8 +128,8 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Publishes to another stream, in the transaction that moves the cursor: no loss and no repeat. The other stream has
-     * partitions of its own, takes no appends, and has no other parent.
+     * Publishes to another stream exactly once, in the transaction that moves the cursor. The target stream has its own
+     * partitions, accepts no appends, and has no other parent.
      *
      * @param child a declared stream
      * @return the declaration
@@ -141,8 +142,8 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Puts events into the waiting lines of instances, in the transaction that moves the cursor: exactly once
-     * ({@link Fanout#queue}).
+     * Makes the child a {@linkplain Fanout#queue queue}. It enqueues each event for the matching instances exactly
+     * once, in the transaction that moves the cursor.
      *
      * @return the declaration
      */
@@ -151,8 +152,8 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Starts with the oldest kept record of the stream when the child is attached for the first time. By default it
-     * starts at the tail: with what is published from then on.
+     * Starts at the stream's oldest retained record when the child is first attached. By default a child starts at the
+     * tail and receives only records published later.
      *
      * @return the declaration
      */
@@ -163,15 +164,16 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Delivers each record that long after it was published, by the database's clock: never earlier, and usually within a
-     * second. The stream keeps its records for at least an hour longer than the longest delay of its children.
+     * Delays each record for the given time after its publication, by the database's clock. Delivery is never early and
+     * is usually less than a second late. The stream keeps its records for at least an hour more than the longest delay
+     * of its children.
      *
-     * <p>It is stored when the child is attached, and what is stored wins: a process that declares another delay is refused, with
-     * both values. {@link Children#delay(String, Duration)} changes it for all.
+     * <p>The delay is stored when the child is attached. A process that declares a different delay fails to start, and
+     * the error shows both values. Use {@link Children#delay(String, Duration)} to change it for all processes.
      *
-     * @param after how long, up to {@link #LONGEST_DELAY}
+     * @param after the delay, up to {@link #LONGEST_DELAY}
      * @return the declaration
-     * @throws IllegalArgumentException if it is negative or too long
+     * @throws IllegalArgumentException if the delay is negative or too long
      */
     public ChildSpec<T> delay(Duration after) {
         ChildSpec<T> copy = new ChildSpec<>(this);
@@ -180,7 +182,7 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Refuses a delay that is no delay.
+     * Validates a child's delay.
      *
      * @param child the child's name
      * @param delay its delay
@@ -196,15 +198,15 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Delivers only what a filter lets through; the rest is counted as filtered. A changed filter holds for what is
-     * examined from then on: what it now lets through and was examined before does not come again.
+     * Delivers only events that pass a declarative filter, and counts the others as filtered. A changed filter applies
+     * only to records that the child has not yet examined.
      *
-     * <p>A filter, {@link #concurrency} and {@link #latestOnly} are code of each process: while a new release is rolled out,
-     * each node that runs a partition of the child goes by its own. The filter that was declared last is the one that is shown.
+     * <p>The filter, {@link #concurrency} and {@link #latestOnly} are local to each process: during a rolling
+     * deployment, each node uses its own declaration. The most recently declared filter is the one displayed.
      *
      * @param passing the filter
      * @return the declaration
-     * @throws IllegalArgumentException if there is one already
+     * @throws IllegalArgumentException if the child already has a declarative filter
      */
     public ChildSpec<T> filter(Filter passing) {
         if (filter != null) {
@@ -217,13 +219,13 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Delivers only what a registered function lets through ({@link FanoutBuilder#filter}); the rest is counted as
-     * filtered. Where the child has a declarative filter too, an event has to pass both, and the function sees only what
-     * that one lets through.
+     * Delivers only events that pass a function registered with {@link FanoutBuilder#filter}, and counts the others as
+     * filtered. If the child also has a declarative filter, an event must pass both, and the declarative filter runs
+     * first.
      *
      * @param function the function's name
      * @return the declaration
-     * @throws IllegalArgumentException if the name is invalid, or there is a function already
+     * @throws IllegalArgumentException if the name is invalid, or the child already has a filter function
      */
     public ChildSpec<T> filter(String function) {
         Names.check("filter", function);
@@ -237,11 +239,11 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Calls the projection for several entities of a partition at once, each with its events in order. The projection must
-     * be safe for use by many threads. Not for a transactional projection, whose partition is one transaction: give its
-     * stream more partitions.
+     * Calls the projection concurrently for different entities of a partition. Each entity's events stay in order. The
+     * projection must be thread-safe. A transactional projection does not support this, because it uses one transaction
+     * per partition; give its stream more partitions instead.
      *
-     * @param calls how many calls at a time, 1 to 256
+     * @param calls the maximum number of concurrent calls per partition, 1 to 256
      * @return the declaration
      * @throws IllegalArgumentException if the number is out of range
      */
@@ -255,9 +257,9 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Delivers only the newest event of each entity among those examined together; those that it supersedes are counted as
-     * gated. For a projection that needs the last state and not the way to it: every event must carry the whole of it. Which
-     * ones are skipped depends on how far the child is behind; the newest one, a tombstone included, never is.
+     * Delivers only the newest event of each entity in a batch, and counts the older ones as gated. Use it when the
+     * projection needs only the latest state and every event carries the complete state. Which events are skipped
+     * depends on the child's lag. The newest event, including a tombstone, is never skipped.
      *
      * @return the declaration
      */
@@ -268,7 +270,8 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Records where a framework found this declaration. The error for an undeclared stream includes it. It is not stored.
+     * Records where a framework found this declaration. The error for an undeclared stream includes it. It is not
+     * stored.
      *
      * @param description the place in the application, such as a bean's name
      * @return the declaration
@@ -298,7 +301,7 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Returns the stream that the child hangs on.
+     * Returns the stream that the child reads.
      *
      * @return the stream's name, or null before {@link #of}
      */
@@ -306,11 +309,7 @@ public final class ChildSpec<T> {
         return stream;
     }
 
-    /**
-     * Returns what the child drives.
-     *
-     * @return the kind, or null before it was said
-     */
+    /** {@return the child's kind, or null if no target is set yet} */
     public @Nullable Kind kind() {
         return kind;
     }
@@ -345,44 +344,28 @@ public final class ChildSpec<T> {
     /**
      * Returns where a first attachment starts.
      *
-     * @return true for the oldest kept record, false for the tail
+     * @return true for the oldest retained record, false for the tail
      */
     public boolean isFromBeginning() {
         return fromBeginning;
     }
 
-    /**
-     * Returns how old a record must be.
-     *
-     * @return the delay, zero for none
-     */
+    /** {@return the delivery delay, or zero for none} */
     public Duration delay() {
         return delay;
     }
 
-    /**
-     * Returns what lets events through, in words.
-     *
-     * @return the filter, or null if there is none
-     */
+    /** {@return the declarative filter, or null if there is none} */
     public @Nullable Filter filter() {
         return filter;
     }
 
-    /**
-     * Returns which registered function lets events through.
-     *
-     * @return the function's name, or null if there is none
-     */
+    /** {@return the name of the filter function, or null if there is none} */
     public @Nullable String filterFunction() {
         return filterFunction;
     }
 
-    /**
-     * Returns how many calls are made at a time.
-     *
-     * @return the number per partition
-     */
+    /** {@return the maximum number of concurrent calls per partition} */
     public int concurrency() {
         return concurrency;
     }

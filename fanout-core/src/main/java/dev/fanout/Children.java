@@ -8,43 +8,43 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The children while the engine runs: who comes and goes, who stands still, and what was set aside.
+ * Manages children at run time: attaches, detaches, pauses and verifies them, and handles their parked entities.
  *
- * <p>Every change is stored, told to all nodes at once, and carried out by them within a second. It holds until it is undone: a
- * process that starts and still declares a detached child leaves it detached, and says so.
+ * <p>Each change is stored and broadcast, and all nodes apply it within a second. It lasts until it is undone: a
+ * process that starts with a detached child in its declarations leaves the child detached and logs that.
  *
- * <p>Safe for use by many threads and many nodes at once. Every method throws {@link StoreUnavailableException} if the database
- * can't be reached, {@link ClosedException} once the engine is closed, and {@link NullPointerException}, naming the argument,
- * for null.
+ * <p>Safe for concurrent use by many threads and processes. Every method throws {@link StoreUnavailableException} if
+ * the database is unreachable, {@link ClosedException} if the engine is closed, and {@link NullPointerException} for a
+ * null argument.
  *
  * @param <T> the application's transaction handle
  */
 public interface Children<T> {
 
-    /** Where a child is. */
+    /** The state of a child. */
     enum State {
-        /** It is delivered to. */
+        /** The child receives events. */
         ATTACHED,
-        /** It stands still, and goes on where it stood when it is resumed. */
+        /** The child receives no events, and continues from its cursor when resumed. */
         PAUSED,
-        /** It is delivered nothing, and starts anew when it is attached. */
+        /** The child receives no events, and starts with a new cursor when attached. */
         DETACHED
     }
 
     /**
-     * A child as it is stored.
+     * The stored state of a child.
      *
      * @param name the child's name
-     * @param stream the stream that it hangs on
-     * @param epoch the identity of its attachment: another one after it was attached again
-     * @param state where it is
-     * @param delay how old a record must be before the child gets it
-     * @param known whether this process can run it; if not, it is left to those that can
-     * @param needsRebuild whether, since it was attached, records were removed before the child got them, or the database was
-     *     restored and the child's store may hold what was lost; also while it is rebuilt in place
-     * @param generation which copy of its store it fills ({@link Generations}), 0 where there never was another. While one is filled
-     *     beside it, that is listed, too, as {@code <name>@<generation>}
-     * @param historyFrom if history that it would need to be rebuilt was pruned: the time before which events are gone
+     * @param stream the stream that the child reads
+     * @param epoch identifies the attachment; it changes each time the child is attached
+     * @param state the child's state
+     * @param delay the delivery delay
+     * @param known whether this process can run the child
+     * @param needsRebuild whether, since the child was attached, retention removed records before it read them, or a
+     *     database restore may have left lost events in its store; also true during a rebuild in place
+     * @param generation the {@linkplain Generations generation} of its store that the child writes to, initially 0. A
+     *     generation that is being backfilled is listed separately as {@code <name>@<generation>}
+     * @param historyFrom the time before which events were pruned, if a rebuild of this child would need them
      */
     record Child(
             String name,
@@ -58,165 +58,166 @@ public interface Children<T> {
             Optional<Instant> historyFrom) {}
 
     /**
-     * Attaches a child that this process declares: at the tail of its stream, or at the beginning where it is declared so
-     * ({@link ChildSpec#fromBeginning()}). What it had applied before it was detached is forgotten, so nothing is compared with
-     * it, and nothing that was published while it was detached is made up for.
+     * Attaches a child that this process declares. It starts at the tail of its stream, or at the beginning if declared
+     * with {@link ChildSpec#fromBeginning()}. Its gate starts empty, and it does not catch up on events published while
+     * it was detached unless it starts at the beginning.
      *
-     * @param child its name
-     * @return false if it was attached already; then nothing has changed
-     * @throws UnknownChildException if this process does not declare it
-     * @throws StartRefusedException if its stream has no room for another child, or does not keep its records for long enough
+     * @param child the child's name
+     * @return false if the child was already attached; nothing was changed
+     * @throws UnknownChildException if this process does not declare the child
+     * @throws StartRefusedException if the stream is at its limit of children, or its retention is too short
      */
     boolean attach(String child);
 
     /**
-     * Attaches a child, also one that was not declared when the engine was built. This process can run it from then on; other
-     * processes leave it to this one, unless they declare it too. If the child is attached already, here or by another process,
-     * the declaration must agree with the stored one in stream, kind, delay and filter.
+     * Attaches a child that need not have been declared when the engine was built. Only this process and others that
+     * declare the child can run it. If the child is already attached, the declaration must match the stored stream,
+     * kind, delay and filter.
      *
-     * @param child its declaration
-     * @return false if it was attached already; this process can run it all the same
-     * @throws StartRefusedException if the declaration is incomplete, its stream is not stored, has no room for another
-     *     child or does not keep its records for long enough, or the child is attached otherwise (with both values)
+     * @param child the child's declaration
+     * @return false if the child was already attached; this process can now run it in either case
+     * @throws StartRefusedException if the declaration is incomplete or differs from the stored one, or if the stream
+     *     does not exist, is at its limit of children or has too short a retention
      */
     boolean attach(ChildSpec<T> child);
 
     /**
-     * Detaches a child, whoever runs it: nothing that it does afterwards is stored, and its cursors, gates and parked events are
-     * swept away. Until its owner has heard of it, within about a {@link Settings#reconcileInterval()}, its projection may still
-     * be called, and what that writes outside of the delivery's transaction stays. Its rebuild is called off, and so are those of
-     * all children below the stream that it publishes to.
+     * Detaches a child on all nodes. No further checkpoint of the child is stored, and its cursors, gates and parked
+     * events are deleted. Its owner may still call the projection for about one {@link Settings#reconcileInterval()},
+     * and writes made outside the delivery's transaction remain. Also cancels the child's rebuild, and the rebuilds of
+     * all children downstream of the stream that it publishes to.
      *
-     * @param child its name
-     * @return false if it was not attached
-     * @throws UnknownChildException if there is none of that name
+     * @param child the child's name
+     * @return false if the child was not attached
+     * @throws UnknownChildException if there is no such child
      */
     boolean detach(String child);
 
     /**
-     * Lets a child stand still. Its stream keeps its records for no longer than it says.
+     * Pauses a child. Pausing does not extend the stream's retention.
      *
-     * @param child its name
-     * @return false if it is detached, or stood still already
-     * @throws UnknownChildException if there is none of that name
+     * @param child the child's name
+     * @return false if the child is detached or already paused
+     * @throws UnknownChildException if there is no such child
      */
     boolean pause(String child);
 
     /**
-     * Lets a child go on where it stood.
+     * Resumes a paused child from its cursor.
      *
-     * @param child its name
-     * @return false if it is detached, or did not stand still
-     * @throws UnknownChildException if there is none of that name
+     * @param child the child's name
+     * @return false if the child is detached or not paused
+     * @throws UnknownChildException if there is no such child
      */
     boolean resume(String child);
 
     /**
-     * Changes the delay of a child, for all processes: what is stored wins over what they declare, and one that declares
-     * another delay is refused at its next start, so its declaration has to follow. Within a second no node goes on with the
-     * delay of before. A longer one holds for what was not delivered by then; a shorter one lets records come at once.
+     * Changes a child's delay for all processes, within a second. A longer delay applies to records that are not yet
+     * delivered, and a shorter one releases due records at once. Update the child's declaration too: a process that
+     * declares a different delay fails at its next start.
      *
-     * @param child its name
-     * @param delay how old a record must be before the child gets it, up to {@link ChildSpec#LONGEST_DELAY}
-     * @return false if it is detached, or had that delay already
-     * @throws UnknownChildException if there is none of that name
+     * @param child the child's name
+     * @param delay the delivery delay, up to {@link ChildSpec#LONGEST_DELAY}
+     * @return false if the child is detached or already has this delay
+     * @throws UnknownChildException if there is no such child
      * @throws IllegalArgumentException if the delay is negative or too long
-     * @throws StartRefusedException if its stream does not keep its records for long enough
+     * @throws StartRefusedException if the stream's retention is too short
      */
     boolean delay(String child, Duration delay);
 
     /**
-     * Lists the entities that a child has set aside, up to a thousand.
+     * Lists up to 1,000 of a child's parked entities.
      *
-     * @param child its name
-     * @return the entities, those parked longest first
-     * @throws UnknownChildException if there is none of that name, or it is detached
+     * @param child the child's name
+     * @return the entities, longest parked first
+     * @throws UnknownChildException if the child does not exist or is detached
      */
     List<ParkedEntity> parked(String child);
 
     /**
-     * Lists the entities that a child has set aside.
+     * Lists a child's parked entities.
      *
-     * @param child its name
-     * @param limit how many at the most, 1 or more
-     * @return the entities, those parked longest first
-     * @throws UnknownChildException if there is none of that name, or it is detached
+     * @param child the child's name
+     * @param limit the maximum number of results, 1 or more
+     * @return the entities, longest parked first
+     * @throws UnknownChildException if the child does not exist or is detached
      * @throws IllegalArgumentException if the limit is not positive
      */
     List<ParkedEntity> parked(String child, int limit);
 
     /**
-     * Asks for everything that a child has set aside to be delivered again, entity by entity in order. The node that runs the
-     * child does it, between deliveries.
+     * Requests redelivery of all of a child's parked events, in order for each entity. The request is asynchronous: the
+     * node that runs the child executes it between deliveries.
      *
-     * @param child its name
-     * @return how many entities it concerns
-     * @throws UnknownChildException if there is none of that name, or it is detached
+     * @param child the child's name
+     * @return the number of entities
+     * @throws UnknownChildException if the child does not exist or is detached
      */
     long requeue(String child);
 
     /**
-     * Asks for an entity that a child has set aside to be delivered again, in order.
+     * Requests asynchronous redelivery of an entity's parked events, in order.
      *
-     * @param child its name
-     * @param entity which entity
-     * @return false if it is not set aside
-     * @throws UnknownChildException if there is no child of that name, or it is detached
+     * @param child the child's name
+     * @param entity the entity
+     * @return false if the entity is not parked
+     * @throws UnknownChildException if the child does not exist or is detached
      */
     boolean requeue(String child, EntityRef entity);
 
     /**
-     * Asks for an entity's events that are set aside to be given up, which is counted. Later events of it are delivered again.
+     * Requests that an entity's parked events be discarded and counted. Its later events are delivered normally.
      *
-     * @param child its name
-     * @param entity which entity
-     * @return false if it is not set aside
-     * @throws UnknownChildException if there is no child of that name, or it is detached
+     * @param child the child's name
+     * @param entity the entity
+     * @return false if the entity is not parked
+     * @throws UnknownChildException if the child does not exist or is detached
      */
     boolean discard(String child, EntityRef entity);
 
     /**
-     * Lists all children, whoever declared them.
+     * Lists all children, including those that only other processes declare.
      *
      * @return the children by name
      */
     List<Child> list();
 
     /**
-     * Compares what a child has applied with what its store holds: the next thousand entities. Called again with where it ended, until
-     * there is no more, it compares all; kept, that place is where another run goes on. An entity that changes meanwhile is no
-     * mismatch, and neither is one that the child has not come to: that is {@linkplain Fanout#status() its distance}.
+     * Compares the versions that a child has applied with those in its store, for the next 1,000 entities. To verify
+     * all entities, repeat the call with {@link Verified#next()} until that is empty. The position can be saved to
+     * resume later. An entity that changes during the call is not a mismatch, nor is one that the child has not reached
+     * because of {@linkplain Fanout#status() lag}.
      *
-     * @param child its name
-     * @param inventory tells what the store holds
-     * @param from {@link Verified#next()} of the part before; empty to begin
-     * @return what differs
+     * @param child the child's name
+     * @param inventory reads the store
+     * @param from {@link Verified#next()} of the previous page, or an empty string to start
+     * @return the mismatches and the next position
      * @throws UnknownChildException if no such child is attached
-     * @throws IllegalArgumentException if {@code from} is no such place
-     * @throws Exception what the inventory threw
+     * @throws IllegalArgumentException if {@code from} is not a valid position
+     * @throws Exception if the inventory throws it
      */
     Verified verify(String child, Inventory inventory, String from) throws Exception;
 
     /**
      * Compares a sample of entities.
      *
-     * @param child its name
-     * @param inventory tells what the store holds
-     * @param sample which entities, some thousand at the most
-     * @return what differs
+     * @param child the child's name
+     * @param inventory reads the store
+     * @param sample the entities, at most a few thousand
+     * @return the mismatches
      * @throws UnknownChildException if no such child is attached
-     * @throws Exception what the inventory threw
+     * @throws Exception if the inventory throws it
      */
     Verified verify(String child, Inventory inventory, Collection<EntityRef> sample) throws Exception;
 
     /**
-     * Repairs what differs: removes what should not be there, and applies the entity's last event again.
+     * Repairs a mismatch: removes excess data and applies the entity's last event again.
      *
-     * @param child its name
+     * @param child the child's name
      * @param inventory writes to the store
-     * @param mismatch what differs
+     * @param mismatch the mismatch to repair
      * @throws UnknownChildException if no such child is attached
-     * @throws Exception what the inventory threw
+     * @throws Exception if the inventory throws it
      */
     void repair(String child, Inventory inventory, Verified.Mismatch mismatch) throws Exception;
 }

@@ -3,15 +3,15 @@ package dev.fanout;
 
 import org.jspecify.annotations.Nullable;
 
-/** An engine that was closed was asked for something that only a running one can do. */
+/** Thrown when an operation needs an open engine and the engine is closed. */
 public final class ClosedException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
-     * @param cause what it follows from, or null
+     * @param cause the cause, or null
      */
     public ClosedException(@Nullable Throwable cause) {
         super("fanout is closed: build another engine; only appending and reading entities go on without one", cause);

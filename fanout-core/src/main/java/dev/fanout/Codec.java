@@ -6,17 +6,17 @@ import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the application's objects into JSON text and back.
+ * Converts the application's objects to and from JSON text.
  *
- * <p>Adapters for Jackson 3 and Jackson 2 come with the library and one of them is chosen by what is on the class
- * path; {@link FanoutBuilder#codec} takes the application's own. Implementations must be safe for use by many threads.
+ * <p>By default fanout uses Jackson 3 or Jackson 2, whichever is on the class path. Set another codec with {@link
+ * FanoutBuilder#codec}. Implementations must be thread-safe.
  */
 public interface Codec {
 
     /**
      * Creates the codec that fanout uses when the application sets none: Jackson 3 if it works on this class path,
-     * otherwise Jackson 2. It registers the Jackson modules on the class path, ignores unknown properties, reads dates as
-     * ISO-8601 text or as timestamps, and keeps the offset of an {@code OffsetDateTime} or a {@code ZonedDateTime}.
+     * otherwise Jackson 2. It registers the Jackson modules on the class path, ignores unknown properties, reads dates
+     * as ISO-8601 text or as timestamps, and keeps the offset of an {@code OffsetDateTime} or a {@code ZonedDateTime}.
      *
      * @return a new codec
      * @throws StartRefusedException if neither Jackson version works
@@ -28,8 +28,8 @@ public interface Codec {
     /**
      * Creates a codec with the settings and modules that a Jackson 2 mapper has now. The mapper is not modified.
      *
-     * @param mapper a {@code com.fasterxml.jackson.databind.ObjectMapper}; declared as {@code Object} so that reflection
-     *     on this interface works without Jackson 2
+     * @param mapper a {@code com.fasterxml.jackson.databind.ObjectMapper}; declared as {@code Object} so that
+     *     reflection on this interface works without Jackson 2
      * @return a new codec
      * @throws IllegalArgumentException if the argument is not a Jackson 2 mapper for JSON
      */
@@ -40,8 +40,8 @@ public interface Codec {
     /**
      * Creates a codec with the settings and modules of a Jackson 3 mapper.
      *
-     * @param mapper a {@code tools.jackson.databind.ObjectMapper}; declared as {@code Object} so that reflection on this
-     *     interface works without Jackson 3
+     * @param mapper a {@code tools.jackson.databind.ObjectMapper}; declared as {@code Object} so that reflection on
+     *     this interface works without Jackson 3
      * @return a new codec
      * @throws IllegalArgumentException if the argument is not a Jackson 3 mapper for JSON
      */
@@ -54,16 +54,16 @@ public interface Codec {
      *
      * @param value the object; may be null, which is the JSON value {@code null}
      * @return one JSON document
-     * @throws CodecException if the object can't be written
+     * @throws CodecException if the object cannot be written
      */
     String encode(@Nullable Object value);
 
     /**
      * Reads an object from JSON.
      *
-     * @param <P> the type wanted
+     * @param <P> the target type
      * @param json one JSON document
-     * @param type the class wanted
+     * @param type the target class
      * @return the object; null for the JSON value {@code null}
      * @throws CodecException if the document does not fit the class
      */
@@ -89,11 +89,11 @@ public interface Codec {
     }
 
     /**
-     * Checks that text is one JSON document that the database can store: no {@code \u0000}, no half surrogate pair,
-     * no number beyond PostgreSQL's {@code numeric}, no absurd depth.
+     * Checks that text is one JSON document that the database can store: no {@code \u0000}, no unpaired surrogate,
+     * no number beyond PostgreSQL's {@code numeric}, no excessive nesting.
      *
      * @param json the text to check
-     * @throws CodecException if it isn't, saying why and where
+     * @throws CodecException if the text is invalid; the message gives the reason and position
      */
     void check(String json);
 }

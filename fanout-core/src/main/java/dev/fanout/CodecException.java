@@ -3,13 +3,13 @@ package dev.fanout;
 
 import org.jspecify.annotations.Nullable;
 
-/** Says that an object could not be written as JSON, or a document not be read as what was wanted. */
+/** Thrown when an object cannot be encoded as JSON, or a document cannot be decoded to the requested type. */
 public final class CodecException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param message what does not fit, and where
      * @param cause the codec library's own exception, or null

@@ -3,16 +3,17 @@ package dev.fanout;
 
 import java.time.Duration;
 
-/** A running consumer of a queue ({@link Queue#consume}). Safe for use by many threads. */
+/** A running queue consumer, created by {@link Queue#consume}. Thread-safe. */
 public interface Consumer extends AutoCloseable {
 
     /**
-     * Stops: claims nothing more, gives back what it has not begun, and waits for what is being handled. Calling it again waits again.
+     * Stops claiming items, releases those not yet started, and waits for running handlers. A repeated call waits
+     * again.
      *
-     * @param timeout how long to wait at the most; zero or less waits for nothing
-     * @return whether everything was settled in time; what was not is settled when its handler returns, as long as the engine runs,
-     *     and otherwise comes again when its lease is over
-     * @throws IllegalStateException if it is called by code that the engine is calling, such as the handler: it would wait for itself
+     * @param timeout the maximum time to wait; zero or less does not wait
+     * @return whether all items were settled in time. A remaining item is settled when its handler returns if the
+     *     engine is still open, and is otherwise redelivered when its lease expires
+     * @throws IllegalStateException if called from an engine callback such as the handler, which would wait for itself
      */
     boolean stop(Duration timeout);
 

@@ -6,7 +6,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes a consumer of a queue: who handles the items, how many at a time, and of which instance. Immutable.
+ * Describes a queue consumer: its handler, concurrency and lease, and the instances that it serves. Immutable.
  *
  * <pre>{@code
  * Consumer consumer = fanout.queue("reviews").consume(ConsumerSpec.of(item -> {
@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  * }).concurrency(8));
  * }</pre>
  *
- * @param handler who handles the items
- * @param concurrency how many are handled at a time, 1 to 1,000
- * @param lease for how long an item is the consumer's if its process is lost; while it is handled, its lease is kept
- * @param tenant whose instance; null for all instances
- * @param instance which one; null for all instances
+ * @param handler the item handler
+ * @param concurrency the number of items handled concurrently, 1 to 1,000
+ * @param lease how long an item stays claimed after its process dies; renewed while the handler runs
+ * @param tenant the instance's tenant; null for all instances
+ * @param instance the instance's id; null for all instances
  */
 public record ConsumerSpec(
         Handler handler,
@@ -28,20 +28,20 @@ public record ConsumerSpec(
         @Nullable String tenant,
         @Nullable String instance) {
 
-    /** Handles items. Safe for use by many threads if several are handled at a time. */
+    /** Handles queue items. Must be thread-safe if the concurrency is above 1. */
     @FunctionalInterface
     public interface Handler {
 
         /**
-         * Handles an item, which may have been handled before ({@link Queue.Item#attempt()}). No connection and no lock is held
-         * meanwhile. Events of one entity come one after another, in version order.
+         * Handles an item, which may be a redelivery ({@link Queue.Item#attempt()}). The engine holds no connection or
+         * lock during the call. The events of one entity arrive sequentially, in version order.
          *
          * @param item the item
-         * @return {@link Outcome#applied()} or {@link Outcome#skip} if it is done; {@link Outcome#retry} to get it again later, which
-         *     is no failure; {@link Outcome#unknown} to leave it to a consumer of another release; {@link Outcome#park} if another
-         *     attempt would not help: it is dead at once
-         * @throws Exception if it failed: it comes again after a pause, and is dead after {@link Settings#attempts()} failures while
-         *     others succeeded
+         * @return {@link Outcome#applied()} or {@link Outcome#skip} to acknowledge the item; {@link Outcome#retry} to
+         *     receive it again later without counting a failure; {@link Outcome#unknown} to leave it to a consumer of
+         *     another release; or {@link Outcome#park} to mark it dead immediately
+         * @throws Exception on failure; the item is retried with backoff, and becomes dead after {@link
+         *     Settings#attempts()} failures while other items succeed
          */
         Outcome handle(Queue.Item item) throws Exception;
     }
@@ -55,7 +55,7 @@ public record ConsumerSpec(
     /**
      * Checks the numbers.
      *
-     * @throws IllegalArgumentException if a number is out of range, or no instance can have the name
+     * @throws IllegalArgumentException if a number is out of range, or the tenant or instance id is invalid
      */
     public ConsumerSpec {
         Objects.requireNonNull(handler, "handler");
@@ -75,7 +75,7 @@ public record ConsumerSpec(
     /**
      * Checks a lease.
      *
-     * @param lease how long
+     * @param lease the lease duration
      * @return the lease
      * @throws IllegalArgumentException if it is not more than zero, or longer than {@link #LONGEST_LEASE}
      */
@@ -89,9 +89,9 @@ public record ConsumerSpec(
     }
 
     /**
-     * Begins a description: items of all instances, one at a time, with a lease of 30 seconds.
+     * Creates a description with the defaults: items of all instances, one at a time, with a lease of 30 seconds.
      *
-     * @param handler who handles them
+     * @param handler the item handler
      * @return the description
      */
     public static ConsumerSpec of(Handler handler) {
@@ -110,7 +110,7 @@ public record ConsumerSpec(
     }
 
     /**
-     * Sets after which time others get what a lost process had claimed.
+     * Sets how long items stay claimed after their process dies.
      *
      * @param time more than zero, at most a day; default 30 seconds
      * @return the description
@@ -121,9 +121,9 @@ public record ConsumerSpec(
     }
 
     /**
-     * Takes items of one instance of the {@linkplain EntityRef#DEFAULT_TENANT default tenant} only.
+     * Consumes the items of one instance of the {@linkplain EntityRef#DEFAULT_TENANT default tenant} only.
      *
-     * @param id which one
+     * @param id the instance's id
      * @return the description
      */
     public ConsumerSpec instance(String id) {
@@ -131,10 +131,10 @@ public record ConsumerSpec(
     }
 
     /**
-     * Takes items of one instance only.
+     * Consumes the items of one instance only.
      *
-     * @param ofTenant whose instance
-     * @param id which one
+     * @param ofTenant the instance's tenant
+     * @param id the instance's id
      * @return the description
      */
     public ConsumerSpec instance(String ofTenant, String id) {

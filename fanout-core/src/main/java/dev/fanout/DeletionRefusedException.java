@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-/** Says that a stream is not deleted: there is none, or something still depends on it. The message says what, and the remedy. */
+/**
+ * Thrown when a stream cannot be deleted because it does not exist or is still in use. The message gives the reason and
+ * remedy.
+ */
 public final class DeletionRefusedException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
@@ -9,7 +12,7 @@ public final class DeletionRefusedException extends FanoutException {
     private final String stream;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param stream the stream
      * @param why what depends on it, and what to do
@@ -19,11 +22,7 @@ public final class DeletionRefusedException extends FanoutException {
         this.stream = stream;
     }
 
-    /**
-     * Returns which stream.
-     *
-     * @return its name
-     */
+    /** {@return the stream's name} */
     public String stream() {
         return stream;
     }

@@ -6,12 +6,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * An entity as the primary holds it: its version, and its state where the application keeps that here.
+ * An entity's current version and optional state, as stored in the primary.
  *
- * @param ref which entity
+ * @param ref the entity's tenant, type and id
  * @param version the version of its newest event, at least 1
- * @param sourceVersion the newest source version that was appended, if any was
- * @param state the newest state that was appended; empty if none ever was, or since a tombstone
+ * @param sourceVersion the most recently appended source version, if any
+ * @param state the most recently appended state; empty if none was appended, or a tombstone cleared it
  * @param deleted whether the newest event is a tombstone
  */
 public record Entity(

@@ -4,21 +4,19 @@ package dev.fanout;
 import java.util.Objects;
 
 /**
- * Names one entity: the thing of the application that changes.
+ * Identifies an entity (aggregate) by tenant, type and id.
  *
- * <p>Order is promised per entity, a version grows per entity, and an entity never spans two partitions.
- * References compare by value and order by tenant, type and id, which is also the order in which a batch locks
- * entities.
+ * <p>Ordering and versions are per entity, and all events of an entity go to one partition. References are equal by
+ * value and sort by tenant, type and id, which is also the order in which a batch locks entities.
  *
- * @param tenant whose entity it is; {@value #DEFAULT_TENANT} where the application has no tenants; 1 to 127
- *     printable characters
- * @param type what kind of entity it is, such as {@code asset}; streams choose what they carry by it; 1 to 127
- *     printable characters
- * @param id which one of its type, unique within tenant and type; 1 to 512 characters
+ * @param tenant the tenant, or {@value #DEFAULT_TENANT} if the application has no tenants; 1 to 127 printable
+ *     characters
+ * @param type the entity type, such as {@code asset}, which selects the streams; 1 to 127 printable characters
+ * @param id the id, unique within tenant and type; 1 to 512 characters
  */
 public record EntityRef(String tenant, String type, String id) implements Comparable<EntityRef> {
 
-    /** The tenant of every entity for which the application names none. */
+    /** The tenant used when the application specifies none. */
     public static final String DEFAULT_TENANT = "default";
 
     private static final int MAX_ID = 512;
@@ -39,17 +37,17 @@ public record EntityRef(String tenant, String type, String id) implements Compar
      *
      * @param tenant the name
      * @return the name
-     * @throws IllegalArgumentException if no tenant can have it
+     * @throws IllegalArgumentException if the name is invalid
      */
     public static String checkTenant(String tenant) {
         return Names.checkPrintable("tenant", Objects.requireNonNull(tenant, "tenant"));
     }
 
     /**
-     * Names an entity of the {@linkplain #DEFAULT_TENANT default tenant}.
+     * Creates a reference in the {@linkplain #DEFAULT_TENANT default tenant}.
      *
-     * @param type what kind of entity it is
-     * @param id which one of its type
+     * @param type the entity type
+     * @param id the entity's id
      * @return the reference
      */
     public static EntityRef of(String type, String id) {

@@ -7,26 +7,25 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * One immutable fact about one entity.
+ * An immutable fact about one entity.
  *
- * @param id the event's own identity, the same at every delivery: what a store that can't compare versions
- *     deduplicates by
- * @param entity what changed
- * @param version the entity's version that this event made: dense from 1, in the order in which the transactions of
- *     the entity committed
- * @param type what happened, a declared string such as {@code asset.renamed}
- * @param payload the facts, as JSON
- * @param headers text beside the facts (trace context, causation); never null, may be empty
- * @param occurredAt the database's clock when the event was appended; for people, never for order
- * @param deleted whether this is a tombstone: the entity is gone as of this version. A store that compares versions
- *     keeps the tombstone's for as long as a delayed write could still arrive
- * @param incarnation which life of the database delivers it, from 0: a new one begins when committed transactions may have
- *     been lost (a backup was restored, a standby promoted); it is in the high bits of {@link #gateVersion()}
- * @param tenantSequence the event's number among those of its tenant in the stream that delivers it, from 1 and without gaps; 0
- *     where the stream is not partitioned by tenant, in a rebuild, and for a queue item that has waited longer than
- *     the stream's retention
- * @param replayed whether it comes again because of a rebuild: what can't be taken back (a mail, a payment) was done when it was new,
- *     and is not to be done again
+ * @param id the event's unique id, the same in every delivery; a store that cannot compare versions can deduplicate by
+ *     it
+ * @param entity the entity that changed
+ * @param version the entity's version after this event. Versions start at 1, have no gaps, and follow commit order
+ * @param type the event type, such as {@code asset.renamed}
+ * @param payload the event data, as JSON
+ * @param headers metadata such as trace context or causation; may be empty
+ * @param occurredAt the time of the append, by the database's clock; do not use it for ordering
+ * @param deleted whether this is a tombstone, which deletes the entity at this version. A store that compares versions
+ *     must keep the tombstone's version for as long as a delayed write can arrive
+ * @param incarnation the database epoch at delivery. It starts at 0 and rises when commits may have been lost, after a
+ *     restore or a standby promotion. It forms the high bits of {@link #gateVersion()}
+ * @param tenantSequence the event's number among its tenant's events in the delivering stream, from 1 and without gaps.
+ *     It is 0 if the stream is not partitioned by tenant, in a rebuild, and for a queue item that has waited longer
+ *     than the stream's retention
+ * @param replayed whether a rebuild is delivering the event again. If so, skip irreversible side effects such as emails
+ *     or payments
  */
 public record Event(
         UUID id,
@@ -54,15 +53,15 @@ public record Event(
     }
 
     /**
-     * An event of a database that never was restored.
+     * Creates an event with incarnation 0 and no tenant sequence that is not replayed.
      *
-     * @param id the event's own identity
-     * @param entity what changed
-     * @param version the entity's version that this event made
-     * @param type what happened
-     * @param payload the facts
-     * @param headers text beside the facts
-     * @param occurredAt the database's clock when the event was appended
+     * @param id the event's unique id
+     * @param entity the entity that changed
+     * @param version the entity's version after this event
+     * @param type the event type
+     * @param payload the event data
+     * @param headers the metadata
+     * @param occurredAt the time of the append, by the database's clock
      * @param deleted whether this is a tombstone
      */
     public Event(
@@ -78,7 +77,7 @@ public record Event(
     }
 
     /**
-     * Returns the event as another life of the database delivers it.
+     * Returns this event with the given incarnation.
      *
      * @param number the incarnation
      * @return the event
@@ -100,32 +99,30 @@ public record Event(
                         replayed);
     }
 
-    /**
-     * Returns the event as a rebuild delivers it.
-     *
-     * @return the event, {@link #replayed()}
-     */
+    /** {@return a copy of this event with {@link #replayed()} set} */
     public Event asReplayed() {
         return new Event(
                 id, entity, version, type, payload, headers, occurredAt, deleted, incarnation, tenantSequence, true);
     }
 
     /**
-     * Returns the number that a foreign store compares to refuse older writes (external version, compare-and-set). It
-     * grows with {@link #version()} for one entity and means nothing between entities. Compare by it rather than by
-     * the version: after a restore of the primary, versions are given anew that a store may hold already, with what was lost;
-     * the new ones compare higher. The version is in the low 48 bits, the incarnation above them.
+     * Returns the number that an external store compares to reject older writes, as an external version or in a
+     * compare-and-set. It increases with {@link #version()} and is comparable only within one entity. The low 48 bits
+     * hold the version, and the higher bits hold the incarnation.
      *
-     * @return the number to compare, always positive
+     * <p>Compare this number instead of the version. After the primary is restored, new events reuse the versions of
+     * lost events that the store may still hold, but their gate versions are higher.
+     *
+     * @return the gate version, always positive
      */
     public long gateVersion() {
         return (long) incarnation << VERSION_BITS | version;
     }
 
     /**
-     * Returns the version within a {@link #gateVersion()}.
+     * Extracts the entity version from a {@link #gateVersion()}.
      *
-     * @param gateVersion what a store compares
+     * @param gateVersion the gate version
      * @return the entity's version
      */
     public static long versionOf(long gateVersion) {

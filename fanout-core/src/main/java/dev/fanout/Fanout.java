@@ -20,7 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Appends events within the application's transactions, and carries them to derived stores.
+ * Appends events in the application's transactions and delivers them to derived stores.
  *
  * <pre>{@code
  * Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource))
@@ -43,7 +43,7 @@ import java.util.Optional;
  *   <li>A slow or failing child falls behind alone, and you can query its lag at any time.
  * </ul>
  *
- * <p>Safe for use by many threads.
+ * <p>Thread-safe.
  *
  * @param <T> the application's transaction handle: {@code java.sql.Connection} for PostgreSQL
  */
@@ -59,35 +59,37 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Begins to build an engine.
+     * Creates a builder for an engine.
      *
      * @param <T> the store's transaction handle
-     * @param store where everything is kept; for one engine, and closed with it
-     * @return a builder
+     * @param store the store that holds all state; it belongs to one engine and is closed with it
+     * @return a new builder
      */
     public static <T> FanoutBuilder<T> builder(Store<T> store) {
         return new FanoutBuilder<>(Objects.requireNonNull(store, "store"));
     }
 
     /**
-     * Runs relay and cursors on this node until it is {@linkplain #stop stopped} or closed. Calling it again changes nothing.
+     * Starts the relay and event delivery on this node. They run until the engine is {@linkplain #stop stopped} or
+     * closed. Does nothing if the engine is already started.
      *
-     * @throws ClosedException if it is closed already
+     * @throws ClosedException if the engine is closed
      */
     public void start() {
         engine.start();
     }
 
     /**
-     * Stops the relay and all deliveries on this node until {@link #start()} is called again. Running deliveries finish, and the
-     * node releases its leases so that other nodes take over at once. Does nothing if the engine is not started.
+     * Stops the relay and all deliveries on this node until {@link #start()} is called again. Running deliveries
+     * finish, and the node releases its leases so that other nodes take over at once. Does nothing if the engine is not
+     * started.
      *
-     * <p>The engine stays open, like one that only appends. It keeps its connections, and queue consumers keep running until
-     * {@link Consumer#stop} or {@link #close()}.
+     * <p>The engine stays open, like one that only appends. It keeps its connections, and queue consumers keep running
+     * until {@link Consumer#stop} or {@link #close()}.
      *
      * @param timeout how long running deliveries may take; zero or less waits for none
-     * @return whether everything ended in time. If not, the remaining deliveries are not interrupted, their leases expire, and
-     *     their events may be delivered again
+     * @return whether everything ended in time. If not, the remaining deliveries are not interrupted, their leases
+     *     expire, and their events may be delivered again
      * @throws IllegalStateException if a projection, filter or listener calls it; nothing was stopped
      */
     public boolean stop(Duration timeout) {
@@ -95,30 +97,32 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Appends to one entity, in one round trip, within the application's transaction. What it writes is there if and
-     * only if that transaction commits. It opens no connection, never commits and never retries, and waits for
-     * nothing but the entity's lock. (Two kinds take more round trips: one that is refused or repeated, and, every ten
-     * seconds in a process that only appends, one that names its streams: {@link Append#publish}.)
+     * Appends events to one entity in the application's transaction. The events exist if and only if that transaction
+     * commits. This method opens no connection, never commits, never retries, and blocks only on the entity's lock.
      *
-     * @param tx the application's live transaction
-     * @param append what to append
-     * @return what was written
-     * @throws VersionConflictException if the entity has another version than expected; nothing was written
-     * @throws AppendRefusedException if it can't be appended as asked, or there is no live transaction that can write
+     * <p>An append takes one round trip, with two exceptions: an append that is refused or repeats an idempotency key,
+     * and, once every ten seconds in a process that only appends, an append that {@linkplain Append#publish names its
+     * streams}.
+     *
+     * @param tx the application's open transaction
+     * @param append the entity and its new events
+     * @return the ids and versions of the appended events
+     * @throws VersionConflictException if the entity does not have the expected version; nothing was written
+     * @throws AppendRefusedException if the append is invalid, or {@code tx} is not an open, writable transaction
      */
     public Appended append(T tx, Append append) {
         return append(tx, List.of(Objects.requireNonNull(append, "append"))).get(0);
     }
 
     /**
-     * Appends to many entities, in one round trip. Entities are locked in a fixed order, so two batches can't deadlock.
-     * A batch over {@link Settings#batchBytes()} is refused, and nothing of it is written.
+     * Appends events to many entities in one round trip. Entities are locked in a fixed order, so two batches cannot
+     * deadlock. A batch over {@link Settings#batchBytes()} is refused, and nothing is written.
      *
-     * @param tx the application's live transaction
-     * @param batch what to append; one entity may occur many times
-     * @return what was written, for each append of the batch in its order
-     * @throws VersionConflictException if an entity has another version than expected; nothing of the batch was written
-     * @throws AppendRefusedException if it can't be appended as asked, or there is no live transaction that can write
+     * @param tx the application's open transaction
+     * @param batch the appends; an entity may occur more than once
+     * @return one result for each append, in the order of the batch
+     * @throws VersionConflictException if an entity does not have the expected version; nothing was written
+     * @throws AppendRefusedException if an append is invalid, or {@code tx} is not an open, writable transaction
      */
     public List<Appended> append(T tx, List<Append> batch) {
         List<Append> appends = Arguments.complete("batch", batch);
@@ -144,13 +148,12 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Runs work in a transaction of its own and commits it. Unlike with a transaction of the application's, the moment
-     * of the commit is known here, so that this process's relay looks at once.
+     * Runs work in a new transaction and commits it. This process's relay polls immediately after the commit.
      *
-     * @param <R> what the work returns
-     * @param work what to do; what it throws rolls the transaction back
-     * @return what the work returned
-     * @throws Exception what the work threw
+     * @param <R> the result type
+     * @param work the work; an exception rolls the transaction back
+     * @return the result of the work
+     * @throws Exception if the work throws it
      */
     public <R> R inTransaction(Work<T, R> work) throws Exception {
         R result = engine.store().appends().inTransaction(Objects.requireNonNull(work, "work"));
@@ -159,31 +162,31 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Tells that a transaction with appends has committed, where the application can know it (a callback after
-     * commit). Only saves this process's relay a moment; nothing depends on it.
+     * Notifies this process's relay that a transaction with appends has committed. Call it from an after-commit
+     * callback. The call is optional and only reduces latency.
      */
     public void committed() {
         engine.appended(true);
     }
 
     /**
-     * Reads an entity of the default tenant as the transaction sees it.
+     * Reads an entity of the default tenant in the given transaction.
      *
      * @param tx the application's transaction
      * @param type the entity's type
      * @param id the entity's id
-     * @return the entity, if anything was ever appended to it
+     * @return the entity, or empty if nothing was ever appended to it
      */
     public Optional<Entity> find(T tx, String type, String id) {
         return find(tx, EntityRef.of(type, id));
     }
 
     /**
-     * Reads an entity as the transaction sees it.
+     * Reads an entity in the given transaction.
      *
      * @param tx the application's transaction
-     * @param entity which entity
-     * @return the entity, if anything was ever appended to it
+     * @param entity the entity to read
+     * @return the entity, or empty if nothing was ever appended to it
      */
     public Optional<Entity> find(T tx, EntityRef entity) {
         return engine.store()
@@ -192,13 +195,13 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Waits until a child has applied what was appended. The append's transaction must have committed. A child that was
-     * attached at the tail never applies what was published before: to wait for that is to time out, each time.
+     * Waits until a child has applied an append. The append's transaction must have committed. A child that was
+     * attached at the tail never applies earlier events, so waiting for those always times out.
      *
-     * @param child a declared child
-     * @param appended what an append returned
-     * @param timeout how long to wait at the most
-     * @return what became of it
+     * @param child the name of a declared child
+     * @param appended the result of the append
+     * @param timeout the maximum time to wait
+     * @return the result of the wait
      * @throws IllegalArgumentException if the child is not declared
      * @throws ClosedException if the engine is closed
      */
@@ -215,11 +218,12 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Waits until all declared children have applied what was appended, whatever each of them makes of it.
+     * Waits until every declared child has processed an append, with any result.
      *
-     * @param appended what an append returned
-     * @param timeout how long to wait at the most, for all together
-     * @return what became of it by child, in the order of their declaration; {@link Applied#FILTERED} for those that it never reaches
+     * @param appended the result of the append
+     * @param timeout the maximum time to wait for all children together
+     * @return the results by child name, in declaration order; {@link Applied#FILTERED} for children that the append
+     *     never reaches
      * @throws ClosedException if the engine is closed
      */
     public Map<String, Applied> awaitApplied(Appended appended, Duration timeout) {
@@ -228,20 +232,21 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Reads events of a tenant in the order in which a stream published them: how a worker that joins late catches up. The
-     * stream must be partitioned by tenant, and so number the events of each ({@link Event#tenantSequence()}). Needs no
-     * running engine, here or elsewhere, and moves no cursor.
+     * Reads a tenant's events in the order in which a stream published them, for example so that a new worker can catch
+     * up. The stream must be partitioned by tenant, which gives each event a {@link Event#tenantSequence()}. This
+     * method needs no running node and moves no cursor.
      *
-     * <p>Numbers are dense, so a first event with a number above {@code after + 1} says that the stream's retention has
-     * removed what is between. The last event of a tenant is never removed.
+     * <p>Sequence numbers have no gaps. If the first event's number is above {@code after + 1}, retention has removed
+     * the events in between. Retention never removes a tenant's last event.
      *
-     * @param stream a stream that is partitioned by tenant, whoever declared it
-     * @param tenant whose events
-     * @param after the number of the last event that is known; 0 to begin with the oldest kept one
-     * @return the next events, at most {@link Settings#slabRecords()} and {@link Settings#slabBytes()}; empty if there are
-     *     none yet
-     * @throws IllegalArgumentException if there is no such stream, it is not partitioned by tenant, or the number is negative
-     * @throws StoreUnavailableException if the database can't be reached
+     * @param stream a stream that is partitioned by tenant; this process need not declare it
+     * @param tenant the tenant
+     * @param after the sequence number of the last event already read, or 0 to start at the oldest retained event
+     * @return the next events, limited by {@link Settings#slabRecords()} and {@link Settings#slabBytes()}; empty if
+     *     there are none yet
+     * @throws IllegalArgumentException if the stream does not exist or is not partitioned by tenant, or {@code after}
+     *     is negative
+     * @throws StoreUnavailableException if the database is unreachable
      */
     public List<Event> readTenant(String stream, String tenant, long after) {
         return new TenantReader(engine)
@@ -249,96 +254,93 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Reads how far everything is, in one statement whose cost does not grow with the history, and judges it by what was read before.
+     * Reads the lag of every lane and child, and classifies it by comparison with earlier readings. Runs one statement,
+     * whose cost does not grow with the history.
      *
-     * @return the distances at this moment, and what they mean
-     * @throws StoreUnavailableException if the database can't be reached
+     * @return the current status
+     * @throws StoreUnavailableException if the database is unreachable
      */
     public Status status() {
         return engine.status();
     }
 
-    /**
-     * Returns the way to attach and detach children while the engine runs, and to see to parked events.
-     *
-     * @return the children
-     */
+    /** {@return the API for attaching and detaching children at run time, and for managing parked events} */
     public Children<T> children() {
         return new DefaultChildren<>(engine);
     }
 
     /**
-     * Returns a queue, to register instances and to work off what waits for them, whether this process runs it or not.
+     * Returns the API for registering a queue's instances and consuming their items. This process need not run the
+     * queue.
      *
-     * @param name the name of the child that it is
-     * @return the queue; its methods tell if there is none of the name
+     * @param name the name of the queue's child
+     * @return the queue; if no such queue exists, its methods throw {@link UnknownChildException}
      * @throws IllegalArgumentException if the name is invalid
      */
     public Queue queue(String name) {
         return new DefaultQueue(Names.check("child", name), engine);
     }
 
-    /**
-     * Returns the way to make derived stores again from the history, and to see to that history.
-     *
-     * @return the rebuilds
-     */
+    /** {@return the API for rebuilding derived stores, and for importing and pruning history} */
     public Rebuilds<T> rebuilds() {
         return new DefaultRebuilds<>(engine, this::append);
     }
 
     /**
-     * Deletes a stream that nothing is appended to any more: detaches its children and the child that publishes to it, then
-     * removes its records and the instances of its queues with all that waits for them, in bounded batches, then the stream. Its events
-     * stay in the history. Interrupted by a failure, it can
-     * be called again.
+     * Deletes a stream that no longer receives appends. Detaches its children and the child that publishes to it,
+     * removes its records and its queues' instances and items in bounded batches, and then removes the stream. Its
+     * events stay in the history. If the call fails partway, it can be repeated.
      *
-     * <p>Take the stream out of every process's declarations first: one that still declares it goes on appending, which is
-     * history then and reaches no child (it says so in a warning), and makes the stream anew at its next start.
+     * <p>First remove the stream from every process's declarations. A process that still declares it logs a warning and
+     * appends to the history only, so its events reach no child. It also recreates the stream at its next start.
      *
      * @param name the stream's name
-     * @throws IllegalArgumentException if no stream can have that name
-     * @throws DeletionRefusedException if there is no such stream, this process declares it, other streams hang on it, or events
-     *     for it wait in the outbox
-     * @throws StoreUnavailableException if the database can't be reached
+     * @throws IllegalArgumentException if the name is invalid
+     * @throws DeletionRefusedException if the stream does not exist, is declared by this process, has child streams, or
+     *     has unpublished events in the outbox
+     * @throws StoreUnavailableException if the database is unreachable
      */
     public void deleteStream(String name) {
         new StreamDeletion<>(engine).delete(Names.check("stream", Objects.requireNonNull(name, "name")));
     }
 
     /**
-     * Tells that the database was restored to a point in its past. To be called once, on any node, after a restore that the
-     * database itself does not show (a snapshot of its disk, or a reload of the rows into the existing tables); a promoted
-     * standby, a backup that was rolled forward and a dump that recreates the tables are noticed. Marks every child whose store is outside the database, since it may hold what was lost;
-     * from then on {@link Event#gateVersion()} is higher than before, so that new facts win in those stores.
+     * Reports that the database was restored to an earlier state. Call it once, on any node, after a restore that
+     * fanout cannot detect: a disk snapshot, or a reload of rows into the existing tables. fanout itself detects a
+     * promoted standby, a backup that was rolled forward, and a dump that recreates the tables.
      *
-     * @throws StoreUnavailableException if the database can't be reached
+     * <p>Marks every child with an external store as needing a rebuild, because that store may hold lost events. Also
+     * raises {@link Event#gateVersion()}, so that new events overwrite the lost ones.
+     *
+     * @throws StoreUnavailableException if the database is unreachable
      */
     public void restored() {
         engine.restored();
     }
 
-    /** Closes, waiting up to {@link #CLOSE_TIMEOUT} for running deliveries. */
+    /** Closes the engine, waiting up to {@link #CLOSE_TIMEOUT} for running deliveries. */
     @Override
     public void close() {
         close(CLOSE_TIMEOUT);
     }
 
     /**
-     * Closes: takes no new work, lets running deliveries end, gives leases back so that other nodes take over at once,
-     * and ends connections and threads. Calling it again changes nothing; a second caller waits for the first.
+     * Closes the engine. It accepts no new work, lets running deliveries finish, releases its leases so that other
+     * nodes take over at once, and shuts down its connections and threads. Further calls have no effect; a concurrent
+     * call waits for the first.
      *
-     * <p>Appending, and reading an entity, need nothing of the engine but the application's transaction, and go on working: other
-     * nodes publish and deliver. Everything else throws {@link ClosedException} from then on.
+     * <p>{@code append} and {@code find} use only the application's transaction and keep working; other nodes publish
+     * and deliver the events. Other operations throw {@link ClosedException}.
      *
-     * <p>A projection, a filter function or a listener can't close the engine that is calling it, since it would wait for
-     * itself: hand that to a thread of the application's.
+     * <p>A projection, filter function or listener cannot close the engine that calls it, because it would wait for
+     * itself. Close the engine from an application thread instead.
      *
-     * <p>A database that does not answer makes it take up to three seconds longer than the timeout, and no more.
+     * <p>If the database does not respond, this method returns at most three seconds after the timeout.
      *
-     * @param timeout how long running deliveries may take; zero or less waits for none
-     * @return whether all had ended in time; those that had not are interrupted, and their events come again elsewhere
-     * @throws IllegalStateException if it is called on a thread of the engine's; nothing was closed
+     * @param timeout how long running deliveries may take; zero or less does not wait
+     * @return whether all deliveries finished in time. The remaining ones are interrupted, and another node delivers
+     *     their events again
+     * @throws IllegalStateException if called on an engine thread; nothing was closed
      */
     public boolean close(Duration timeout) {
         Objects.requireNonNull(timeout, "timeout");

@@ -9,7 +9,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * Collects the declarations of an engine. Not safe for use by many threads.
+ * Builds a {@link Fanout} engine from stream and child declarations. Not thread-safe.
  *
  * @param <T> the store's transaction handle
  */
@@ -25,7 +25,7 @@ public final class FanoutBuilder<T> {
      * Declares a stream.
      *
      * @param name the stream's name
-     * @param spec says what it carries and in how many partitions
+     * @param spec configures the stream's entity types and partitions
      * @return this builder
      * @throws IllegalArgumentException if a name or number is invalid
      * @throws StartRefusedException if the name is taken
@@ -41,7 +41,7 @@ public final class FanoutBuilder<T> {
      * Declares a child.
      *
      * @param name the child's name
-     * @param spec says what it hangs on and what it drives
+     * @param spec configures the stream that the child reads and where it delivers
      * @return this builder
      * @throws IllegalArgumentException if a name is invalid
      * @throws StartRefusedException if the name is taken, or its stream or projection is missing
@@ -54,12 +54,12 @@ public final class FanoutBuilder<T> {
     }
 
     /**
-     * Registers a function that children can filter by ({@link ChildSpec#filter(String)}). Its name is what is stored
-     * and shown; it must decide alike in every process that runs the child, and fast: it is called for every event
-     * of the stream, on the thread that delivers. One that throws has failed for that event, like a projection would.
+     * Registers a filter function for use with {@link ChildSpec#filter(String)}. Only its name is stored and displayed,
+     * so it must give the same result in every process that runs the child. It must be fast: the delivery thread calls
+     * it for every event of the stream. An exception fails that event, as an exception from a projection does.
      *
      * @param name the function's name
-     * @param passes decides whether an event passes; safe for use by many threads
+     * @param passes returns whether an event is delivered; must be thread-safe
      * @return this builder
      * @throws IllegalArgumentException if the name is invalid
      * @throws StartRefusedException if the name is taken
@@ -70,13 +70,13 @@ public final class FanoutBuilder<T> {
     }
 
     /**
-     * Registers a function that instances of queues can filter by ({@link InstanceSpec#filter(String)}). It is made anew for
-     * each instance from its config, and must decide alike in every process that runs the queue, and fast. One that throws
-     * has failed for that instance alone: it gets nothing more until the function has been tried again with success. A
-     * process that lacks a function which an instance of a queue uses is not given that queue.
+     * Registers a filter function for use with {@link InstanceSpec#filter(String)}. fanout creates one predicate for
+     * each instance from that instance's config. The predicate must be fast and give the same result in every process
+     * that runs the queue. An exception affects only that instance, whose delivery is suspended until a retry succeeds.
+     * A process runs a queue only if it has every function that the queue's instances use.
      *
      * @param name the function's name
-     * @param made makes the function from an instance's config; both are called by many threads
+     * @param made creates the predicate from an instance's config; both must be thread-safe
      * @return this builder
      * @throws IllegalArgumentException if the name is invalid
      * @throws StartRefusedException if the name is taken
@@ -87,9 +87,9 @@ public final class FanoutBuilder<T> {
     }
 
     /**
-     * Sets the engine's numbers.
+     * Sets the engine's timeouts, intervals and size limits.
      *
-     * @param settings the numbers; {@link Settings#defaults()} if never called
+     * @param settings the settings; {@link Settings#defaults()} by default
      * @return this builder
      */
     public FanoutBuilder<T> settings(Settings settings) {
@@ -98,9 +98,9 @@ public final class FanoutBuilder<T> {
     }
 
     /**
-     * Sets when a lag is a burst, and when it is stuck.
+     * Sets the thresholds at which lag counts as a burst or as stuck.
      *
-     * @param limits the limits; {@link LagLimits#defaults()} if never called
+     * @param limits the thresholds; {@link LagLimits#defaults()} by default
      * @return this builder
      */
     public FanoutBuilder<T> lagLimits(LagLimits limits) {
@@ -109,9 +109,9 @@ public final class FanoutBuilder<T> {
     }
 
     /**
-     * Sets what encodes and decodes documents.
+     * Sets the codec that converts objects to and from JSON.
      *
-     * @param codec the codec; Jackson 3 or 2, as found on the class path, if never called
+     * @param codec the codec; {@link Codec#defaultCodec()} by default
      * @return this builder
      */
     public FanoutBuilder<T> codec(Codec codec) {
@@ -120,7 +120,8 @@ public final class FanoutBuilder<T> {
     }
 
     /**
-     * Sets a listener, replacing the one from an earlier call of this method. Listeners from {@link #addListener} are kept.
+     * Sets a listener, replacing the one from an earlier call of this method. Listeners from {@link #addListener} are
+     * kept.
      *
      * @param listener the listener; none by default
      * @return this builder
@@ -131,8 +132,8 @@ public final class FanoutBuilder<T> {
     }
 
     /**
-     * Adds a listener. The engine calls the one from {@link #listener} first, then the added ones in order. A listener that throws does
-     * not affect the others, and an instance that is registered twice is called once.
+     * Adds a listener. The engine calls the one from {@link #listener} first, then the added ones in order. A listener
+     * that throws does not affect the others, and an instance that is registered twice is called once.
      *
      * @param listener the listener
      * @return this builder
@@ -155,9 +156,9 @@ public final class FanoutBuilder<T> {
     }
 
     /**
-     * Names this node, for people.
+     * Sets the display name of this node.
      *
-     * @param name the name; random if never called
+     * @param name the name; random by default
      * @return this builder
      */
     public FanoutBuilder<T> nodeName(String name) {
@@ -166,12 +167,12 @@ public final class FanoutBuilder<T> {
     }
 
     /**
-     * Builds the engine. If the database is there, the schema is brought up and the declarations are checked now;
-     * if it isn't, that happens in the background as soon as it is, and the application goes on. Waits ten seconds for a
-     * database that can't be reached, and half a minute for one that answers slowly.
+     * Builds the engine, migrates the schema, and checks the declarations against the stored ones. If the database is
+     * unavailable, this method returns anyway, and those steps run in the background when it becomes available. Waits
+     * up to 10 seconds for an unreachable database and up to 30 seconds for a slow one.
      *
-     * @return the engine, appending but not running
-     * @throws StartRefusedException if the declarations contradict each other, or what is stored
+     * @return the engine, which can append but is not yet started
+     * @throws StartRefusedException if the declarations conflict with each other or with the stored ones
      */
     public Fanout<T> build() {
         return new Fanout<>(parts.build());

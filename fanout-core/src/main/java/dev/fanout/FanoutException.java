@@ -3,13 +3,13 @@ package dev.fanout;
 
 import org.jspecify.annotations.Nullable;
 
-/** The root of everything that fanout throws at an application. The message says what, which, how much and what next. */
+/** The base class of fanout's exceptions. Messages state the cause and the remedy. */
 public class FanoutException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param message what went wrong and what to do
      */
@@ -18,10 +18,10 @@ public class FanoutException extends RuntimeException {
     }
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param message what went wrong and what to do
-     * @param cause what it follows from, or null
+     * @param cause the cause, or null
      */
     public FanoutException(String message, @Nullable Throwable cause) {
         super(oneLine(message), cause);

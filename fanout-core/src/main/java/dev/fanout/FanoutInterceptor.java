@@ -6,18 +6,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a scope, such as a span or a logging context, around appends and around calls of projections and queue handlers.
- * Register it with {@link FanoutBuilder#interceptor}. Many threads call an interceptor at once; each scope is opened, used
- * and closed on the thread of its call.
+ * Opens a scope, such as a span or a logging context, around appends and around calls of projections and queue
+ * handlers. Register it with {@link FanoutBuilder#interceptor}. Many threads call an interceptor at once; each scope is
+ * opened, used and closed on the thread of its call.
  *
  * <p>An interceptor cannot change a result. The engine logs whatever an interceptor or a scope throws, and carries on.
  */
 public interface FanoutInterceptor {
 
     /**
-     * Returns an interceptor that sets SLF4J's MDC while a projection or a queue handler runs, and restores it afterwards.
-     * {@code fanout.child} is the child's name, {@code fanout.entity} is {@code tenant/type/id} with control characters
-     * escaped, and {@code fanout.event} is the event's id. In a batch, the last two are set only if all events share them.
+     * Returns an interceptor that sets SLF4J's MDC while a projection or a queue handler runs, and restores it
+     * afterwards. {@code fanout.child} is the child's name, {@code fanout.entity} is {@code tenant/type/id} with
+     * control characters escaped, and {@code fanout.event} is the event's id. In a batch, the last two are set only if
+     * all events share them.
      *
      * @return the interceptor
      */
@@ -72,8 +73,8 @@ public interface FanoutInterceptor {
         List<Event> events();
 
         /**
-         * Returns whether the events are read from the history, to fill a new child or to rebuild one. Such events may be
-         * years old, whether or not they are {@linkplain Event#replayed() replayed}.
+         * Returns whether the events are read from the history, to backfill a new child or to rebuild one. Such events
+         * may be years old, whether or not they are {@linkplain Event#replayed() replayed}.
          *
          * @return true if they are
          */
@@ -85,8 +86,8 @@ public interface FanoutInterceptor {
     interface Scope {
 
         /**
-         * Returns headers to add to an append. They never replace a header that the append has. A header that is invalid,
-         * or headers that would take the call over a size limit, are left out with a warning.
+         * Returns headers to add to an append. They never replace a header that the append has. A header that is
+         * invalid, or headers that would take the call over a size limit, are left out with a warning.
          *
          * @param append one append of the call
          * @return the headers; none by default
@@ -105,7 +106,7 @@ public interface FanoutInterceptor {
         /**
          * Reports that a projection or a queue handler returned.
          *
-         * @param outcomes the outcomes of the first so many events
+         * @param outcomes the outcomes of a prefix of the events
          */
         default void delivered(List<Outcome> outcomes) {}
 

@@ -6,238 +6,240 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hears everything that an operator would count. Every method does nothing by default.
+ * Receives engine events for metrics and alerts. Every method does nothing by default.
  *
- * <p>Called on the engine's own threads, by many at once, between its steps: implementations must be safe for use by
- * many threads, and quick. What they throw is logged and otherwise ignored.
+ * <p>Engine threads call the listener synchronously and concurrently, so implementations must be thread-safe and fast.
+ * Exceptions are logged and otherwise ignored.
  */
 public interface FanoutListener {
 
-    /** What made a relay look. */
+    /** The reason why a relay polled. */
     enum WakeSource {
         /** An append in this process. */
         LOCAL,
         /** A notification from the database. */
         NOTIFICATION,
-        /** The relay's own polling while it is awake or on its way to sleep, and its look after a new connection. */
+        /** The relay's own polling: while it is active, before it sleeps, or after it reconnects. */
         POLL,
-        /** The backstop: nothing had woken the relay for the whole poll interval. */
+        /** The poll interval elapsed without a notification. */
         BACKSTOP
     }
 
     /**
-     * A relay published events.
+     * Called when a relay has published events.
      *
-     * @param lane whose relay
-     * @param events how many
-     * @param source what had made it look
+     * @param lane the relay's lane
+     * @param events the number of events
+     * @param source the reason why the relay polled
      */
     default void published(int lane, int events, WakeSource source) {}
 
     /**
-     * A child's events were delivered and its cursor advanced, durably.
+     * Called when a child has processed events and its checkpoint is committed.
      *
-     * @param child which child
-     * @param partition which partition
-     * @param applied how many events took effect
-     * @param gated how many were not newer than what had been applied
-     * @param skipped how many the projection skipped
-     * @param filtered how many the child's filter kept out
+     * @param child the child's name
+     * @param partition the partition
+     * @param applied the number of events applied
+     * @param gated the number dropped because they were not newer than the last applied version
+     * @param skipped the number that the projection skipped
+     * @param filtered the number that the child's filter excluded
      */
     default void delivered(String child, int partition, long applied, long gated, long skipped, long filtered) {}
 
     /**
-     * A child applied or skipped events, and its checkpoint is committed. Compare {@link Event#occurredAt()} with the current time to
-     * measure the latency from append to effect.
+     * Called when a child has applied or skipped events and its checkpoint is committed. Compare {@link
+     * Event#occurredAt()} with the current time to measure the latency from append to effect.
      *
-     * @param child which child
-     * @param partition which partition
+     * @param child the child's name
+     * @param partition the partition
      * @param events the events, at least one
      */
     default void acknowledged(String child, int partition, List<Event> events) {}
 
     /**
-     * A delivery failed and will be tried again.
+     * Called when a delivery has failed and will be retried.
      *
-     * @param child which child
-     * @param partition which partition
-     * @param attempts how many times in a row by now
-     * @param cause why; null where the projection itself asked to be called again later
-     * @param pause how long until the next attempt
+     * @param child the child's name
+     * @param partition the partition
+     * @param attempts the number of consecutive failed attempts
+     * @param cause the failure, or null if the projection returned {@link Outcome#retry}
+     * @param pause the delay before the next attempt
      */
     default void failed(String child, int partition, int attempts, @Nullable Throwable cause, Duration pause) {}
 
     /**
-     * A call of a child's projection or filter was interrupted after {@link Settings#handlerTimeout()} and still has not
-     * returned. Its partition stands still until it does; everything else goes on. Told at twice the time, and then each
-     * time the call has taken twice as long again.
+     * Called when a projection or filter was interrupted after {@link Settings#handlerTimeout()} and still has not
+     * returned. Its partition is blocked until it returns; other partitions continue. Called at twice the timeout, and
+     * again each time the elapsed time doubles.
      *
-     * @param child which child
-     * @param partition which partition
-     * @param elapsed how long the call has taken by now
+     * @param child the child's name
+     * @param partition the partition
+     * @param elapsed the duration of the call so far
      */
     default void hanging(String child, int partition, Duration elapsed) {}
 
     /**
-     * An event kept failing while others succeeded, or can't be applied at all: its entity was set aside, durably.
+     * Called when an entity has been durably parked, because an event kept failing while others succeeded or cannot be
+     * applied at all.
      *
-     * @param child which child
-     * @param partition which partition
+     * @param child the child's name
+     * @param partition the partition
      * @param event the event that failed
-     * @param cause what was said of it
+     * @param cause a description of the failure
      */
     default void parked(String child, int partition, Event event, String cause) {}
 
     /**
-     * The function of a queue's instance failed for an event. The instance gets nothing more of that entity until it has been
-     * tried again.
+     * Called when an instance's filter function has failed for an event. The instance receives no further events of
+     * that entity until the retry.
      *
-     * @param queue which queue
-     * @param tenant whose instance
-     * @param instance which one
-     * @param attempts how many times in a row by now
-     * @param cause why
+     * @param queue the queue's name
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @param attempts the number of consecutive failed attempts
+     * @param cause the failure
      */
     default void instanceFailed(String queue, String tenant, String instance, int attempts, Throwable cause) {}
 
     /**
-     * The function of a queue's instance went on failing for an entity, which is parked for that instance, durably: see
+     * Called when an entity has been durably parked for an instance because its filter function kept failing. See
      * {@link Queue#parked(String, String)}.
      *
-     * @param queue which queue
-     * @param tenant whose instance
-     * @param instance which one
-     * @param cause what was said of it
+     * @param queue the queue's name
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @param cause a description of the failure
      */
     default void instanceParked(String queue, String tenant, String instance, String cause) {}
 
     /**
-     * As many items wait for a queue's instance as may. It gets what it misses once half of them are worked off.
+     * Called when an instance has reached its depth limit. It catches up on missed events once half of its items are
+     * consumed.
      *
-     * @param queue which queue
-     * @param tenant whose instance
-     * @param instance which one
+     * @param queue the queue's name
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
      */
     default void instanceSaturated(String queue, String tenant, String instance) {}
 
     /**
-     * An item of a queue's instance has failed as often as it may: it is dead, kept, and handed out no more until it is requeued. Told
-     * once for an instance, by each process that uses the queue, until none of its items is dead any more.
+     * Called when an item has exhausted its attempts. The dead item is kept, and is not delivered until it is requeued.
+     * Each process that uses the queue calls this once per instance, and not again until that instance has had no dead
+     * items.
      *
-     * @param queue which queue
-     * @param tenant whose instance
-     * @param instance which one
-     * @param cause what the first of them failed with
+     * @param queue the queue's name
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @param cause the failure of the first dead item
      */
     default void itemDead(String queue, String tenant, String instance, String cause) {}
 
     /**
-     * How many items wait for an instance of a queue or are in flight, where that has changed. Told by processes that use the queue,
-     * about once a second for the instances that they see. Changes by other processes take longer: up to 100 non-empty instances are
-     * recounted every 10 seconds.
+     * Called when the number of waiting and in-flight items of an instance has changed. Each process that uses the
+     * queue reports the instances that it sees about once a second. Changes by other processes take longer: up to 100
+     * non-empty instances are recounted every 10 seconds.
      *
-     * @param queue which queue
-     * @param tenant whose instance
-     * @param instance which one
-     * @param items how many, counted up to 1,000
+     * @param queue the queue's name
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @param items the number of items, counted up to 1,000
      */
     default void depth(String queue, String tenant, String instance, int items) {}
 
     /**
-     * The distance of a child behind its stream, measured at each reconcile on the node that runs it.
+     * Called with a child's lag at each reconcile interval, on the node that runs the partition.
      *
-     * @param child which child
-     * @param partition which partition
-     * @param records how many published records it has not examined
+     * @param child the child's name
+     * @param partition the partition
+     * @param records the number of published records that the child has not examined
      */
     default void lag(String child, int partition, long records) {}
 
     /**
-     * What a lag means has changed: it became a burst, got stuck, or passed. Told once per change, and by each running node, whichever works
-     * on it: a node that stands still can't tell.
+     * Called when a lag's {@link Status.State} has changed. Every running node reports each change once, because the
+     * owner of a stuck resource may be unable to.
      *
-     * @param resource what is behind: {@code lane/<n>} or {@code child/<name>/<partition>}
-     * @param lag the lag as it is now
+     * @param resource the lagging resource: {@code lane/<n>} or {@code child/<name>/<partition>}
+     * @param lag the current lag
      */
     default void lagChanged(String resource, Status.Lag lag) {}
 
     /**
-     * Records were missing from the log where the cursor stood, and were passed over.
+     * Called when a cursor has skipped records that were no longer in the log.
      *
-     * @param child which child
-     * @param partition which partition
-     * @param records how many
+     * @param child the child's name
+     * @param partition the partition
+     * @param records the number of records
      */
     default void lost(String child, int partition, long records) {}
 
     /**
-     * This node took a lease.
+     * Called when this node has acquired a lease.
      *
-     * @param resource what is owned: {@code lane/<n>} or {@code child/<name>/<partition>}
-     * @param token the fencing token, higher than all before
+     * @param resource the leased resource: {@code lane/<n>} or {@code child/<name>/<partition>}
+     * @param token the fencing token, higher than all earlier ones
      */
     default void leaseTaken(String resource, long token) {}
 
     /**
-     * This node gave a lease back.
+     * Called when this node has released a lease.
      *
-     * @param resource what was owned
+     * @param resource the leased resource
      */
     default void leaseReleased(String resource) {}
 
     /**
-     * This node gave up a lease that it could not renew, or found that another had taken it.
+     * Called when this node could not renew a lease, or found that another node had taken it.
      *
-     * @param resource what was owned
+     * @param resource the leased resource
      */
     default void leaseLost(String resource) {}
 
     /**
-     * A write was refused because its lease had been taken by another node. Nothing of it was committed.
+     * Called when a write was rejected because another node had taken the lease. Nothing was committed.
      *
-     * @param resource what had been owned
+     * @param resource the leased resource
      */
     default void fenced(String resource) {}
 
     /**
-     * The database had forgotten commits that this process remembered (crash, promotion of a lagging standby,
-     * restore). Nothing was committed, and all memory of it was reloaded.
+     * Called when the database has lost commits that this process had cached, after a crash, a restore or the promotion
+     * of a lagging standby. Nothing was committed, and the cached state was reloaded.
      *
-     * @param resource whose memory
+     * @param resource the resource whose state was reloaded
      */
     default void reloaded(String resource) {}
 
     /**
-     * A child is being rebuilt. Told about once a second by one node of all, and once when the rebuild is over.
+     * Called about once a second during a rebuild, by one node of the cluster, and once when the rebuild ends.
      *
-     * @param rebuild how far it is, or what it came to
+     * @param rebuild the progress or the final result
      */
     default void rebuilding(Rebuild rebuild) {}
 
     /**
-     * The database goes on from a point in its past: a standby was promoted, or a backup restored, and what was committed since
-     * may be lost. Children whose stores are outside the database are marked: they may hold what was lost, until they are
-     * rebuilt. Told once by each node.
+     * Called once on each node after a backup was restored or a standby was promoted, so that commits may have been
+     * lost. Children with external stores are marked as needing a rebuild, because they may hold lost events.
      *
-     * @param incarnation the number of its new life
+     * @param incarnation the new database epoch
      */
     default void restored(int incarnation) {}
 
     /**
-     * For the length of a lease, no live node could run an attached child: it stands still, and falls behind. Told once by each
-     * node, until one can run it again.
+     * Called when no live node has been able to run an attached child for the length of a lease. Each node calls this
+     * once, and not again until the child has run.
      *
-     * @param child which child
+     * @param child the child's name
      */
     default void unowned(String child) {}
 
     /**
-     * The database can't be reached. Told once per outage.
+     * Called once per outage when the database becomes unreachable.
      *
-     * @param cause what was seen
+     * @param cause the failure
      */
     default void storeUnavailable(Throwable cause) {}
 
-    /** The database can be reached again. */
+    /** Called when the database is reachable again. */
     default void storeAvailable() {}
 }

@@ -14,25 +14,27 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says which events are wanted, in words that can be stored and shown: by type, and by what stands in the payload.
- * Immutable.
+ * A declarative filter on event type and payload, which can be stored and displayed. Immutable.
  *
  * <pre>{@code
  * Filter.type("asset.*").where("payload.kind").in("class", "record")
  * }</pre>
  *
- * <p>An event passes if its type is one of those named and every condition holds. Types are exact ({@code asset.renamed})
- * or a prefix that ends in {@code .*} ({@code asset.*} is all that begins with {@code asset.}, and not {@code asset}).
- * An asterisk that is part of a type is written {@code \*}. The payload is read once for all conditions, and not at all if the type decides.
+ * <p>An event passes if its type matches a pattern and every condition holds. A pattern is an exact type ({@code
+ * asset.renamed}) or a prefix that ends in {@code .*} ({@code asset.*} matches types that start with {@code asset.},
+ * but not {@code asset}). Write a literal asterisk as {@code \*}. The payload is parsed once for all conditions, and
+ * only if the type matches.
  *
- * <p>A path steps through the members of JSON objects: {@code payload.owner.name}. A key that contains a dot,
- * white space or other punctuation is a JSON string in brackets: {@code payload.labels["app.version"]}. What stands there is compared as
- * JSON values of the same kind: text by its characters (upper and lower case differ), numbers by value ({@code 1} equals
- * {@code 1.0} and {@code 10e-1}), {@code true}, {@code false} and {@code null} with themselves; text never equals a
- * number. An object or an array equals nothing and is never looked into, but it exists, as the value {@code null} does.
- * Where a path leads nowhere no condition holds, so the usual tombstone, whose payload is {@code null}, passes none: a
- * child that has to hear of deletions and filters by payload needs tombstones with the members that it filters by
- * ({@link Append#deleted(String, Object)}).
+ * <p>A path selects nested members of JSON objects: {@code payload.owner.name}. A key that contains a dot, white space
+ * or other punctuation is a JSON string in brackets: {@code payload.labels["app.version"]}.
+ *
+ * <p>Only values of the same JSON type can be equal. Strings are case-sensitive, and numbers compare by value ({@code
+ * 1} equals {@code 1.0} and {@code 10e-1}). {@code true}, {@code false} and {@code null} equal only themselves. An
+ * object or array equals nothing and is not searched, but it exists, as does the value {@code null}.
+ *
+ * <p>No condition holds for a missing path, so the default tombstone, whose payload is {@code null}, passes none. If a
+ * child filters by payload and must receive deletions, include the filtered members in the tombstone with {@link
+ * Append#deleted(String, Object)}.
  */
 public final class Filter {
 
@@ -49,21 +51,21 @@ public final class Filter {
 
     /** How a condition compares. */
     public enum Operator {
-        /** What stands at the path is this value. */
+        /** The value at the path equals the given value. */
         EQUALS,
-        /** What stands at the path is one of these values. */
+        /** The value at the path equals one of the given values. */
         IN,
-        /** Something stands at the path, be it {@code null}. */
+        /** The path has a value, which may be {@code null}. */
         EXISTS
     }
 
     /**
-     * What has to hold of the payload.
+     * A condition on the payload.
      *
-     * @param path the way from {@code payload} through members of objects
-     * @param operator how it compares
-     * @param values the values as JSON text, sorted: one for {@link Operator#EQUALS}, some for {@link Operator#IN}, none
-     *     for {@link Operator#EXISTS}. Numbers are written in one form each, so that equal values have equal text
+     * @param path the path from {@code payload} through object members
+     * @param operator the comparison
+     * @param values the values as sorted JSON text: one for {@link Operator#EQUALS}, several for {@link Operator#IN},
+     *     none for {@link Operator#EXISTS}. Numbers are in canonical form, so equal values have equal text
      */
     public record Condition(String path, Operator operator, List<String> values) {
 
@@ -99,7 +101,7 @@ public final class Filter {
             }
         }
 
-        /** Returns the condition in words. */
+        /** Returns the condition in readable form. */
         @Override
         public String toString() {
             return switch (operator) {
@@ -130,10 +132,10 @@ public final class Filter {
     }
 
     /**
-     * Wants events of any of some types.
+     * Creates a filter that matches any of the given type patterns.
      *
      * @param pattern a type, or a prefix that ends in {@code .*}
-     * @param more further ones
+     * @param more further patterns
      * @return the filter
      * @throws IllegalArgumentException if a pattern is malformed
      */
@@ -145,7 +147,7 @@ public final class Filter {
     }
 
     /**
-     * Wants events of every type: for a filter by payload alone.
+     * Creates a filter that matches every type, for filtering by payload only.
      *
      * @return the filter
      */
@@ -154,12 +156,12 @@ public final class Filter {
     }
 
     /**
-     * Reads a filter from the text that {@link #json()} wrote, or from its short form, which has one type, and paths with the values that
-     * they must equal: <code>{"type": "work.assigned", "where": {"payload.lang": "typescript"}}</code>.
+     * Parses the output of {@link #json()}, or the short form, which has one type and maps paths to required values:
+     * <code>{"type": "work.assigned", "where": {"payload.lang": "typescript"}}</code>.
      *
-     * @param json the text
-     * @return an equal filter
-     * @throws IllegalArgumentException if the text is malformed, saying why
+     * @param json the JSON text
+     * @return the filter
+     * @throws IllegalArgumentException if the text is malformed
      */
     public static Filter parse(String json) {
         FilterText text = FilterText.parse(Objects.requireNonNull(json, "json"));
@@ -204,17 +206,17 @@ public final class Filter {
     }
 
     /**
-     * Begins a condition on the payload, which has to hold besides those that the filter has already.
+     * Starts a payload condition, which must hold in addition to the existing ones.
      *
-     * @param path the way from {@code payload} through members of objects, such as {@code payload.owner.name}
-     * @return the condition, to be completed
+     * @param path the path from {@code payload} through object members, such as {@code payload.owner.name}
+     * @return a builder that completes the condition
      * @throws IllegalArgumentException if the path is malformed
      */
     public Where where(String path) {
         return new Where(this, new Condition(path, Operator.EXISTS, List.of()).path());
     }
 
-    /** A condition whose path is known. */
+    /** Completes a condition on a path. */
     public static final class Where {
         private final Filter before;
         private final String path;
@@ -225,7 +227,7 @@ public final class Filter {
         }
 
         /**
-         * Wants one value.
+         * Requires the value at the path to equal the given value.
          *
          * @param value text, a number, a boolean, or null for the JSON value {@code null}
          * @return the filter
@@ -236,7 +238,7 @@ public final class Filter {
         }
 
         /**
-         * Wants one of several values.
+         * Requires the value at the path to equal one of the given values.
          *
          * @param values texts, numbers, booleans, or nulls for the JSON value {@code null}
          * @return the filter
@@ -252,7 +254,7 @@ public final class Filter {
         }
 
         /**
-         * Wants something to be there, be it the JSON value {@code null}.
+         * Requires the path to have a value, which may be the JSON value {@code null}.
          *
          * @return the filter
          */
@@ -275,7 +277,7 @@ public final class Filter {
     }
 
     /**
-     * Decides about an event.
+     * Tests an event.
      *
      * @param event the event
      * @return whether it passes
@@ -286,7 +288,7 @@ public final class Filter {
     }
 
     /**
-     * Decides about a type alone.
+     * Tests only an event type.
      *
      * @param type an event's type
      * @return whether events of the type can pass
@@ -304,7 +306,7 @@ public final class Filter {
     }
 
     /**
-     * Returns whether the type does not matter.
+     * Returns whether the filter matches every type.
      *
      * @return true if no type is named
      */
@@ -321,20 +323,12 @@ public final class Filter {
         return types;
     }
 
-    /**
-     * Returns the prefixes of types.
-     *
-     * @return what a type has to begin with, such as {@code asset.}, sorted
-     */
+    /** {@return the type prefixes, such as {@code asset.}, sorted} */
     public Set<String> prefixes() {
         return prefixes;
     }
 
-    /**
-     * Returns what has to hold of the payload.
-     *
-     * @return the conditions, in the order in which they were declared
-     */
+    /** {@return the payload conditions in declaration order} */
     public List<Condition> conditions() {
         return conditions;
     }
@@ -369,7 +363,7 @@ public final class Filter {
         return Objects.hash(types, prefixes, conditions);
     }
 
-    /** Returns the filter in words, for people: {@code type in (asset.*) and payload.kind in ("class", "record")}. */
+    /** Returns the filter in readable form: {@code type in (asset.*) and payload.kind in ("class", "record")}. */
     @Override
     public String toString() {
         String ofType = isAnyType() ? "any type" : "type in (" + String.join(", ", patterns()) + ")";

@@ -15,19 +15,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds those of many filters that let an event through, without trying all of them.
+ * Finds the filters that match an event without testing every filter.
  *
- * <p>A filter is found by its types, and by one value that it wants in the payload, if it wants one: of several the one that
- * fewest others want so far. So a hundred thousand filters that want one type with different values cost an event what one does.
- * Only filters found that way are asked for the rest of what they say.
+ * <p>Each filter is indexed by its type patterns and, if possible, by its most selective payload condition. Matching an
+ * event against 100,000 filters with the same type and different values therefore costs the same as against one. Only
+ * the candidates from the index are tested against their remaining conditions.
  *
- * <p>Not safe for use by many threads.
+ * <p>Not thread-safe.
  *
- * @param <V> what a filter belongs to; found by {@code equals}
+ * @param <V> the type of a filter's owner, compared with {@code equals}
  */
 public final class FilterIndex<V> {
 
-    /** A filter that wants one of more values than this at a path is not found by them. */
+    /** A condition with more values than this is not indexed. */
     private static final int MOST_VALUES = 16;
 
     /** The wildcard in index keys. NUL, because an event type may contain an asterisk. */
@@ -38,11 +38,11 @@ public final class FilterIndex<V> {
     private final Map<String, Integer> patterns = new HashMap<>();
     private final PayloadPaths paths = new PayloadPaths();
 
-    /** Where filters are found: by a pattern of types and, if there is one, by a value at a path. */
+    /** An index key: a type pattern and, optionally, a value at a path. */
     private record Place(
             String pattern, @Nullable String path, @Nullable String value) {}
 
-    /** A filter in its places; without one where these decide. */
+    /** An indexed filter and its keys. {@code rest} is null if a key match is sufficient. */
     private static final class Placed<V> {
         private final V owner;
         private final @Nullable Filter rest;
@@ -55,13 +55,13 @@ public final class FilterIndex<V> {
         }
     }
 
-    /** Makes an empty index. */
+    /** Creates an empty index. */
     public FilterIndex() {}
 
     /**
-     * Adds a filter, in the place of the one that the owner had.
+     * Adds a filter, replacing the owner's previous filter.
      *
-     * @param owner what it belongs to
+     * @param owner the filter's owner
      * @param filter the filter
      */
     public void put(V owner, Filter filter) {
@@ -97,7 +97,7 @@ public final class FilterIndex<V> {
                 .orElse(null);
     }
 
-    /** How many filters are already where a condition would put this one. */
+    /** Counts the filters that are already indexed under a condition's keys. */
     private int crowd(List<String> wanted, Condition condition) {
         return places(wanted, condition).stream()
                 .mapToInt(place -> places.getOrDefault(place, Set.of()).size())
@@ -119,7 +119,7 @@ public final class FilterIndex<V> {
     /**
      * Removes a filter.
      *
-     * @param owner what it belongs to
+     * @param owner the filter's owner
      * @return whether there was one
      */
     public boolean remove(V owner) {
@@ -147,11 +147,11 @@ public final class FilterIndex<V> {
     }
 
     /**
-     * Finds the filters that let an event through.
+     * Finds the filters that match an event.
      *
      * @param event the event
-     * @return what they belong to, each once
-     * @throws CodecException if the payload matters and is not JSON
+     * @return the owners of the matching filters
+     * @throws CodecException if the payload must be read and is not JSON
      */
     public Set<V> passing(Event event) {
         List<String> fitting = fitting(event.type());
@@ -168,7 +168,7 @@ public final class FilterIndex<V> {
         return passing;
     }
 
-    /** The patterns in use that a type fits: itself, what it begins with up to each dot, and any. */
+    /** Returns the indexed patterns that match a type: the type itself, each prefix up to a dot, and the wildcard. */
     private List<String> fitting(String type) {
         List<String> fitting = new ArrayList<>();
         addIfUsed(type, fitting);

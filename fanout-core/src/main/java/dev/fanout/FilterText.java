@@ -9,21 +9,14 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A filter as a JSON object. Members come in any order, since {@code jsonb} has an order of its own; one that is not known
- * is refused, since a condition that is overlooked lets too much through.
+ * The JSON form of a filter. Members may come in any order, because {@code jsonb} reorders them. An unknown member is
+ * rejected, because ignoring a condition would let too many events pass.
  *
- * @param types the patterns of types; empty for any
- * @param conditions what has to hold of the payload
+ * @param types the type patterns; empty for any type
+ * @param conditions the payload conditions
  */
 record FilterText(List<String> types, List<Condition> conditions) {
 
-    /**
-     * Writes a filter.
-     *
-     * @param types the patterns of types; empty for any
-     * @param conditions what has to hold of the payload
-     * @return the JSON text
-     */
     static String write(List<String> types, List<Condition> conditions) {
         List<String> members = new ArrayList<>();
         if (!types.isEmpty()) {
@@ -50,13 +43,7 @@ record FilterText(List<String> types, List<Condition> conditions) {
         return "[" + String.join(", ", values) + "]";
     }
 
-    /**
-     * Reads a filter.
-     *
-     * @param json the JSON text
-     * @return what it says
-     * @throws IllegalArgumentException if it is malformed
-     */
+    /** Parses a filter; throws {@link IllegalArgumentException} if it is malformed. */
     static FilterText parse(String json) {
         try {
             return new Parser(new JsonReader(json)).filter();

@@ -2,47 +2,49 @@
 package dev.fanout;
 
 /**
- * Says how a projection's store is kept in several copies, so that a new one can be filled while the old one serves. To be
- * implemented by the {@link Projection} or {@link TransactionalProjection} that the child is declared with, which is itself
- * generation 0; its successors have the numbers 1, 2, 3 and so on, each used once.
+ * Supports blue/green rebuilds: a new generation of a projection's store is backfilled while the active one serves
+ * reads. Implement it on the {@link Projection} or {@link TransactionalProjection} that the child is declared with.
+ * That projection is generation 0. Later generations are numbered from 1, and a number is never reused.
  *
- * <p>Which generation serves is stored with the child: a process that starts later delivers to the right one.
- * {@link Children#list()} tells it to processes that only read.
+ * <p>The active generation is stored with the child, so a process that starts later delivers to the right one.
+ * Processes that only read can get it from {@link Children#list()}.
  *
- * <p>For a transactional projection, none of these methods is called within a delivery's transaction: they use connections of their own.
+ * <p>These methods are never called in a delivery's transaction, so a transactional projection must use its own
+ * connections here.
  *
- * @param <P> what fills a copy: {@code Projection}, or {@code TransactionalProjection<T>} for a child that is declared with one
+ * @param <P> the projection type: {@code Projection} or {@code TransactionalProjection<T>}, as the child is declared
  */
 public interface Generations<P> {
 
     /**
-     * Opens a copy: a fresh one the first time, what was filled so far after a restart or on another node. Called as often as one is
-     * needed, also while another that it returned is in use.
+     * Opens a generation. The first call creates it empty. Later calls, after a restart or on another node, must keep
+     * its contents. It may be called while a projection from an earlier call is in use.
      *
-     * @param generation its number, from 1
-     * @return the projection that fills it; once it serves, it is rebuilt in place only if this one overrides {@link
-     *     Projection#reset()} or {@link TransactionalProjection#reset}
-     * @throws Exception if it can't be opened; it is tried again
+     * @param generation the generation's number, from 1
+     * @return the projection that writes to the generation. Once active, it can be rebuilt in place only if it
+     *     overrides {@link Projection#reset()} or {@link TransactionalProjection#reset}
+     * @throws Exception on failure; the call is retried
      */
     P open(int generation) throws Exception;
 
     /**
-     * Tells that a generation serves from now on: the moment to let readers use it (an alias, a reference). Called on each node that
-     * runs the child, after a switch and after each start, before anything is delivered to it as the one that serves. Called once more
-     * before the old copy is dropped, which stays for as long as this fails.
+     * Switches readers to a generation, for example by moving an alias or a reference. Each node that runs the child
+     * calls this after a switch and after each start, before delivering to the generation as the active one. It is
+     * called once more before the old generation is dropped, and the drop waits until it succeeds.
      *
-     * @param generation its number, from 1
-     * @throws Exception if it failed; it is tried again, and the child waits
+     * @param generation the generation's number, from 1
+     * @throws Exception on failure; the call is retried and the child waits
      */
     default void activate(int generation) throws Exception {}
 
     /**
-     * Drops a copy that serves no longer, or was never finished. Called on one node, the longest lease of any after the switch, when all
-     * nodes have seen it and no owner of a partition is in a call for that copy; again, if a node is lost meanwhile. A node that stood
-     * still for longer than its lease may finish a call afterwards, so writing should not make a dropped copy anew.
+     * Drops a generation that is retired or was never finished. One node calls this after the longest lease of any node
+     * has elapsed since the switch, when all nodes have seen the switch and no partition owner is writing to the
+     * generation. The call is repeated if that node fails. A node that paused for longer than its lease may finish a
+     * write later, so a write should not recreate a dropped generation.
      *
-     * @param generation its number, from 0
-     * @throws Exception if it failed; it is tried again
+     * @param generation the generation's number, from 0
+     * @throws Exception on failure; the call is retried
      */
     default void drop(int generation) throws Exception {}
 }

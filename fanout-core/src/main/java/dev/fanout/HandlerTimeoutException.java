@@ -5,27 +5,27 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says that a projection or a filter function did not return in time and was interrupted ({@link Settings#handlerTimeout()}),
- * or that a transactional projection did nothing with its transaction for longer than the store lets it.
+ * Indicates that a projection or filter function exceeded {@link Settings#handlerTimeout()} and was interrupted, or
+ * that a transactional projection left its transaction idle for longer than the store allows.
  */
 public final class HandlerTimeoutException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
 
-    /** What it was given. */
+    /** The limit that was exceeded. */
     private final Duration timeout;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
-     * @param timeout what it was given
-     * @param cause what it threw when it was interrupted, or null if it returned
+     * @param timeout the limit that was exceeded
+     * @param cause the exception thrown by the interrupted call, or null if it returned
      */
     public HandlerTimeoutException(Duration timeout, @Nullable Throwable cause) {
         this(
                 timeout,
                 "a projection or a filter did not return within " + timeout
-                        + " and was interrupted; what it did counts as failed:"
+                        + " and was interrupted; the call counts as failed:"
                         + " give its client a shorter timeout of its own, or raise Settings.handlerTimeout",
                 cause);
     }
@@ -36,27 +36,23 @@ public final class HandlerTimeoutException extends FanoutException {
     }
 
     /**
-     * Says that a transactional projection left its transaction idle for too long.
+     * Creates the exception for a transactional projection that left its transaction idle for too long.
      *
-     * @param limit how long it may
-     * @param cause what it threw when it was interrupted, or what the store said; null for nothing
+     * @param limit the maximum idle time
+     * @param cause the exception from the interrupted call or from the store, or null
      * @return the exception
      */
     public static HandlerTimeoutException idle(Duration limit, @Nullable Throwable cause) {
         return new HandlerTimeoutException(
                 limit,
                 "a transactional projection did nothing with its transaction for " + limit
-                        + ", although the handler's time was not over; what it did counts as failed: what takes long belongs"
-                        + " before the transaction or into a projection that is not transactional, or raise Settings.leaseLength,"
-                        + " of which a transaction may be idle for a part",
+                        + ", so the call counts as failed although handlerTimeout was not reached: move slow work before"
+ + " the transaction or into a non-transactional projection, or raise Settings.leaseLength,"
+ + " from which the idle limit is derived",
                 cause);
     }
 
-    /**
-     * Returns what it was given.
-     *
-     * @return the time
-     */
+    /** {@return the limit that was exceeded} */
     public Duration timeout() {
         return timeout;
     }

@@ -3,7 +3,7 @@ package dev.fanout;
 
 import java.util.Set;
 
-/** Says that history is not pruned: children could not be rebuilt any more. The message says which, and the remedy. */
+/** Thrown when history is not pruned because children would need it for a rebuild. */
 public final class HistoryNeededException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
@@ -11,19 +11,19 @@ public final class HistoryNeededException extends FanoutException {
     private final transient Set<String> children;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param children the children that need it
      */
     public HistoryNeededException(Set<String> children) {
         super("history is not pruned: children " + children
-                + " would need it to be rebuilt; keep it, detach them, or force it, and"
-                + " children().list() says from then on what they can't be rebuilt from");
+                + " would need it to be rebuilt; keep it, detach them, or force it;"
+ + " children().list() then shows the time before which their history is missing");
         this.children = Set.copyOf(children);
     }
 
     /**
-     * Returns which children need it.
+     * Returns the children that need the history.
      *
      * @return their names; null only after the exception was serialized
      */

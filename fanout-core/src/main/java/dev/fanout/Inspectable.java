@@ -5,28 +5,30 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A projection's store whose copies can be compared, so that a rebuild can be practised ({@link Rebuilds.Option#DRILL}).
+ * Lets fanout compare two generations of a projection's store, which a {@linkplain Rebuilds.Option#DRILL drill}
+ * requires.
  *
- * @param <P> what fills a copy, as for {@link Generations}
+ * @param <P> the projection type, as for {@link Generations}
  */
 public interface Inspectable<P> extends Generations<P> {
 
     /**
-     * Reads what a copy holds of an entity.
+     * Reads an entity's data from a generation.
      *
-     * @param generation the copy's number, from 0
-     * @param entity which entity
-     * @return anything that equals what another copy holds where both have applied the same; empty if it holds nothing
-     * @throws Exception if it can't be read; it is tried again
+     * @param generation the generation's number, from 0
+     * @param entity the entity
+     * @return a value that is equal for two generations that have applied the same events; empty if the entity is
+     *     absent
+     * @throws Exception on failure; the call is retried
      */
     Optional<?> read(int generation, EntityRef entity) throws Exception;
 
     /**
-     * Says how often to practise. Meant for stores that are small enough to be filled again now and then. Once events that the child
-     * would need were {@linkplain Rebuilds#pruneHistory pruned}, there are no drills by themselves.
+     * Returns the interval between automatic drills. Use them for stores that are small enough to rebuild regularly.
+     * They stop once history that the child would need is {@linkplain Rebuilds#pruneHistory pruned}.
      *
-     * @return the time from when the child was attached, or from the end of a rebuild or drill, to the next drill; zero, the default, for
-     *     never by itself, as is less than that or more than a century
+     * @return the time from the child's attachment, or from the end of its last rebuild or drill, to the next drill.
+     *     Zero (the default), a negative value, or more than 100 years disables automatic drills
      */
     default Duration drillEvery() {
         return Duration.ZERO;

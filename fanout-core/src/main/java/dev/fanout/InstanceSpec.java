@@ -7,8 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes an instance of a queue: one actor with a waiting line of its own, what of its tenant's events it gets, and where it
- * starts. Immutable.
+ * Describes an instance: a subscriber with its own queue of items, a filter and a start position. Immutable.
  *
  * <pre>{@code
  * queue.register(InstanceSpec.of("acme", "reviewer-7")
@@ -16,15 +15,15 @@ import org.jspecify.annotations.Nullable;
  *         .depthLimit(1_000));
  * }</pre>
  *
- * @param tenant whose instance it is: it gets events of this tenant and of no other
- * @param id which one, unique within tenant and queue; 1 to 512 characters
- * @param policy which of the waiting items comes next
+ * @param tenant the instance's tenant; it receives only this tenant's events
+ * @param id the instance's id, unique within tenant and queue; 1 to 512 characters
+ * @param policy the order in which waiting items are claimed
  * @param inFlight how many items may be claimed at a time, 1 to 10,000; with more than one, order holds per entity
- * @param depthLimit how many items may wait; {@link Integer#MAX_VALUE} for any number
- * @param filter what of its tenant's events it gets, in words
+ * @param depthLimit how many items may wait; {@link Integer#MAX_VALUE} for no limit
+ * @param filter the declarative filter
  * @param function the registered function that events must pass too; null for none
- * @param config the document that the function is made from; null for none
- * @param start where an instance starts that is registered for the first time
+ * @param config the document from which the filter function is created; null for none
+ * @param start the start position, used only at the first registration
  */
 public record InstanceSpec(
         String tenant,
@@ -37,29 +36,29 @@ public record InstanceSpec(
         @Nullable Content config,
         Start start) {
 
-    /** Which of the waiting items comes next. */
+    /** The order in which waiting items are claimed. */
     public enum Policy {
-        /** The one that has waited longest. */
+        /** Oldest first. */
         FIFO,
-        /** The newest. */
+        /** Newest first. */
         LIFO,
-        /** Any. */
+        /** Random order. */
         RANDOM
     }
 
     /** Where an instance starts. */
     public sealed interface Start {
 
-        /** With what the queue comes to from then on: all that is published after the registration, and nothing twice. */
+        /** Starts at the tail: the instance receives everything published after its registration, once. */
         record Tail() implements Start {}
 
-        /** With the oldest record that the stream still holds. */
+        /** Starts at the stream's oldest retained record. */
         record Beginning() implements Start {}
 
         /**
-         * With what was published at a moment or later.
+         * Starts at the first record published at or after a given time.
          *
-         * @param moment the moment, by the database's clock; from 1970 to 9999
+         * @param moment the time, by the database's clock; from 1970 to 9999
          */
         record Since(Instant moment) implements Start {
 
@@ -107,12 +106,13 @@ public record InstanceSpec(
     }
 
     /**
-     * Begins a description: first in, first out, one item at a time, every event of the tenant, from now on.
+     * Creates a description with the defaults: FIFO, one item in flight, all of the tenant's events, starting at the
+     * tail.
      *
-     * @param tenant whose instance it is
-     * @param id which one
+     * @param tenant the instance's tenant
+     * @param id the instance's id
      * @return the description
-     * @throws IllegalArgumentException if a name is invalid
+     * @throws IllegalArgumentException if the tenant or id is invalid
      */
     public static InstanceSpec of(String tenant, String id) {
         return new InstanceSpec(
@@ -120,9 +120,9 @@ public record InstanceSpec(
     }
 
     /**
-     * Begins a description for the {@linkplain EntityRef#DEFAULT_TENANT default tenant}.
+     * Creates a description for the {@linkplain EntityRef#DEFAULT_TENANT default tenant}.
      *
-     * @param id which instance
+     * @param id the instance's id
      * @return the description
      * @throws IllegalArgumentException if the id is invalid
      */
@@ -131,7 +131,7 @@ public record InstanceSpec(
     }
 
     /**
-     * Sets which of the waiting items comes next.
+     * Sets the order in which waiting items are claimed.
      *
      * @param order the policy; default {@link Policy#FIFO}
      * @return the description
@@ -141,8 +141,8 @@ public record InstanceSpec(
     }
 
     /**
-     * Sets how many items may be claimed at a time. With one, which is the default, the instance handles everything in turn;
-     * with more, order holds for the events of one entity.
+     * Sets how many items may be claimed at a time. With the default of 1, the instance handles items sequentially.
+     * With more, order holds per entity.
      *
      * @param items 1 to 10,000
      * @return the description
@@ -153,24 +153,24 @@ public record InstanceSpec(
     }
 
     /**
-     * Bounds how many items wait. At the limit the instance is marked as saturated and gets nothing more; once half of it is
-     * worked off it gets what it missed from the stream, in order. Without a limit a slow instance's line just grows.
+     * Limits the number of waiting items. At the limit the instance is marked as saturated and receives nothing. Once
+     * half of its items are consumed, it catches up from the stream in order. By default there is no limit.
      *
-     * <p>The partitions of a stream fill a line at the same time: a burst may pass the limit by as much again, and no more.
+     * <p>The stream's partitions enqueue concurrently, so a burst can take the depth up to twice the limit.
      *
-     * @param items how many, 1 or more
+     * @param items the limit, 1 or more
      * @return the description
-     * @throws IllegalArgumentException if it is less than 1
+     * @throws IllegalArgumentException if the limit is less than 1
      */
     public InstanceSpec depthLimit(int items) {
         return new InstanceSpec(tenant, id, policy, inFlight, items, filter, function, config, start);
     }
 
     /**
-     * Says which events the instance gets, in words that are stored and looked up by type and value: a hundred thousand
-     * instances cost an event no more than a hundred.
+     * Sets a declarative filter. These filters are stored and indexed by type and value, so matching an event against
+     * 100,000 instances costs no more than against 100.
      *
-     * @param passing the filter; default every event of the tenant
+     * @param passing the filter; by default all of the tenant's events pass
      * @return the description
      */
     public InstanceSpec filter(Filter passing) {
@@ -178,8 +178,9 @@ public record InstanceSpec(
     }
 
     /**
-     * Says which events the instance gets by a registered function ({@link FanoutBuilder#instanceFilter}), made from the
-     * instance's {@link #config(Object)}. It sees what the filter in words lets through, so a type there spares it the rest.
+     * Sets a filter function that was registered with {@link FanoutBuilder#instanceFilter} and is created from the
+     * instance's {@link #config(Object)}. It sees only events that pass the declarative filter, so naming event types
+     * there saves calls.
      *
      * @param registered the function's name
      * @return the description
@@ -191,7 +192,7 @@ public record InstanceSpec(
     }
 
     /**
-     * Sets what the instance's function is made from.
+     * Sets the document from which the instance's filter function is created.
      *
      * @param document any object that the codec can encode; null for the JSON value {@code null}
      * @return the description
@@ -201,7 +202,7 @@ public record InstanceSpec(
     }
 
     /**
-     * Sets what the instance's function is made from, as text.
+     * Sets the document from which the instance's filter function is created, as text.
      *
      * @param json a JSON document
      * @return the description
@@ -215,7 +216,7 @@ public record InstanceSpec(
     }
 
     /**
-     * Starts with the oldest record that the stream still holds. By default an instance starts at the tail.
+     * Starts at the stream's oldest retained record. By default an instance starts at the tail.
      *
      * @return the description
      */
@@ -224,7 +225,7 @@ public record InstanceSpec(
     }
 
     /**
-     * Starts with what was published at a moment or later.
+     * Starts at the first record published at or after a given time.
      *
      * @param moment the moment, by the database's clock; from 1970 to 9999
      * @return the description

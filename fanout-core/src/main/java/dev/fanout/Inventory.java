@@ -7,49 +7,50 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a derived store holds, as its owner tells: so that it can be compared with the primary ({@link Children#verify}) and repaired
- * ({@link Children#repair}). For stores that keep the version with what they write.
+ * Gives fanout access to a derived store for {@link Children#verify} and {@link Children#repair}. The store must keep
+ * each entity's version.
  *
- * <p>The child goes on delivering meanwhile. So repairs are written as its projection writes: nothing older over something newer.
+ * <p>Delivery continues during a repair, so a repair must not overwrite newer data with older data.
  */
 public interface Inventory {
 
     /**
-     * Looks entities up.
+     * Reads the stored versions of entities.
      *
-     * @param entities which entities, some thousand at the most
-     * @return of those that the store holds, the {@link Event#gateVersion()} (or the version) that was written last; a tombstone that
-     *     it keeps may be among them or not
-     * @throws Exception if the store can't tell; the comparison ends with it
+     * @param entities the entities, at most a few thousand
+     * @return the last written {@link Event#gateVersion()} (or version) of each entity that the store holds; tombstones
+     *     are optional
+     * @throws Exception if the store cannot be read; the comparison stops
      */
     Map<EntityRef, Long> held(Collection<EntityRef> entities) throws Exception;
 
     /**
-     * Lists what the store holds, whether the primary knows it or not. Without it nothing is found that should not be there.
+     * Lists the entities in the store. The default returns none, so excess entities go undetected unless this is
+     * overridden.
      *
-     * @param after the last entity of the list before; null to begin
-     * @param limit how many at the most
-     * @return the next entities, in any order that lasts; none at the end, which is what it says unless overridden
-     * @throws Exception if the store can't tell; the comparison ends with it
+     * @param after the last entity of the previous page, or null to start
+     * @param limit the maximum number of entities
+     * @return the next entities, in any stable order; empty at the end
+     * @throws Exception if the store cannot be read; the comparison stops
      */
     default List<EntityRef> list(@Nullable EntityRef after, int limit) throws Exception {
         return List.of();
     }
 
     /**
-     * Writes what an entity's last event says, as the child's projection does. A store that is not whole by one event reads the
-     * rest, such as {@link Fanout#find the entity's state}.
+     * Writes an entity's last event as the child's projection would. If one event does not hold the complete data, read
+     * the rest, for example from {@link Fanout#find the entity's state}.
      *
-     * @param event the event that the child applied last
-     * @throws Exception if it can't be written
+     * @param event the last event that the child applied
+     * @throws Exception if the write fails
      */
     void reapply(Event event) throws Exception;
 
     /**
      * Removes an entity, with its version.
      *
-     * @param entity which entity
-     * @throws Exception if it can't be removed
+     * @param entity the entity
+     * @throws Exception if it cannot be removed
      */
     void remove(EntityRef entity) throws Exception;
 }

@@ -2,9 +2,8 @@
 package dev.fanout;
 
 /**
- * Reads JSON text forward, value by value, and builds nothing of what is skipped. The text has been checked when it was
- * stored; what is skipped is therefore only followed and not checked again. Text that is no JSON ends in a
- * {@link CodecException}, never in a loop.
+ * A forward-only JSON reader that allocates no tree. It does not fully validate skipped values, because the text was
+ * validated when it was stored. Malformed text causes a {@link CodecException}, never an endless loop.
  */
 final class JsonReader {
 
@@ -17,7 +16,7 @@ final class JsonReader {
         this.text = text;
     }
 
-    /** The next character that is not white space, without taking it; NUL at the end. */
+    /** Returns the next non-white-space character without consuming it, or NUL at the end. */
     char peek() {
         while (at < text.length()) {
             char c = text.charAt(at);
@@ -49,7 +48,7 @@ final class JsonReader {
         }
     }
 
-    /** Takes a string, and returns its characters. */
+    /** Reads a string and returns it unescaped. */
     String string() {
         expect('"');
         int begin = at;
@@ -103,7 +102,7 @@ final class JsonReader {
         return (char) unit;
     }
 
-    /** Takes a number, {@code true}, {@code false} or {@code null}, and returns it as it is written. */
+    /** Reads a number, {@code true}, {@code false} or {@code null}, and returns its source text. */
     String literal() {
         char first = peek();
         int begin = at;
@@ -126,7 +125,7 @@ final class JsonReader {
         return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '+' || c == '.' || c == 'E';
     }
 
-    /** Takes a value of any kind. */
+    /** Skips a value of any type. */
     void skip() {
         int depth = 0;
         do {

@@ -4,8 +4,8 @@ package dev.fanout;
 import java.time.Duration;
 
 /**
- * When a lag is a burst, and when it is stuck: by how late the oldest event is, and by whether there are fewer and fewer. Immutable;
- * begin with {@link #defaults()}.
+ * The thresholds that classify a lag as a burst or as stuck, by the age of its oldest event and by its trend.
+ * Immutable; start from {@link #defaults()}.
  */
 public final class LagLimits {
 
@@ -27,8 +27,8 @@ public final class LagLimits {
     }
 
     /**
-     * {@return how late the oldest event that waits must be for a lag to be a {@link Status.State#BURST}. Default 30 s: longer than a
-     * restart, a takeover and most hiccups of a store}
+     * {@return how late the oldest waiting event must be for a lag to count as a {@link Status.State#BURST}} The
+     * default is 30 seconds, which outlasts a restart, a takeover and most transient failures of a store.
      */
     public Duration late() {
         return late;
@@ -38,7 +38,7 @@ public final class LagLimits {
      * Sets {@link #late()}.
      *
      * @param value the new value
-     * @return the limits with it
+     * @return a copy with the new value
      * @throws IllegalArgumentException if it is not positive, or over a year
      */
     public LagLimits late(Duration value) {
@@ -46,8 +46,8 @@ public final class LagLimits {
     }
 
     /**
-     * {@return how long such a lag may go without falling before it is {@link Status.State#STUCK}. Default 1 minute: what is worked off at
-     * all falls sooner}
+     * {@return how long a burst may last without shrinking before it counts as {@link Status.State#STUCK}} The default
+     * is 1 minute.
      */
     public Duration stuck() {
         return stuck;
@@ -57,7 +57,7 @@ public final class LagLimits {
      * Sets {@link #stuck()}.
      *
      * @param value the new value
-     * @return the limits with it
+     * @return a copy with the new value
      * @throws IllegalArgumentException if it is not positive, or over a year
      */
     public LagLimits stuck(Duration value) {

@@ -7,23 +7,17 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** JSON values without members as text, in one form for each value: equal values have equal text. */
+/** Writes JSON scalars in canonical form, so that equal values have equal text. */
 final class Literals {
 
     private static final Pattern NUMBER = Pattern.compile("-?(0|[1-9]\\d*)(\\.\\d+)?([eE][+-]?\\d+)?");
 
-    /** Up to here a number is written without an exponent. */
+    /** The largest exponent that is written in plain notation. */
     private static final int PLAIN = 18;
 
     private Literals() {}
 
-    /**
-     * Writes a value that an application gave.
-     *
-     * @param value text, a number, a boolean, or null
-     * @return the JSON text
-     * @throws IllegalArgumentException if it is anything else
-     */
+    /** Converts a string, number, boolean or null; throws {@link IllegalArgumentException} for any other value. */
     static String of(@Nullable Object value) {
         if (value == null || value instanceof Boolean) {
             return String.valueOf(value);
@@ -56,13 +50,7 @@ final class Literals {
                 || value instanceof BigDecimal;
     }
 
-    /**
-     * Brings the JSON text of a value into the one form that it has here.
-     *
-     * @param json one JSON value that is neither object nor array
-     * @return the form
-     * @throws IllegalArgumentException if it is anything else
-     */
+    /** Canonicalizes a JSON scalar; throws {@link IllegalArgumentException} for any other text. */
     static String canonical(String json) {
         try {
             JsonReader reader = new JsonReader(json);
@@ -75,7 +63,7 @@ final class Literals {
         }
     }
 
-    /** Takes a value from a filter's text. */
+    /** Reads a scalar and returns its canonical form. */
     static String read(JsonReader reader) {
         if (reader.peek() == '"') {
             return quoted(reader.string());
@@ -117,7 +105,7 @@ final class Literals {
                 : at > 0 && Character.isHighSurrogate(text.charAt(at - 1));
     }
 
-    /** Writes a number by its value: no zeros that don't count, an exponent only where it is long. Linear in its length. */
+    /** Canonicalizes a number in linear time: no insignificant zeros, and an exponent only beyond {@link #PLAIN}. */
     static String number(String json) {
         boolean negative = json.startsWith("-");
         int e = Math.max(json.indexOf('e'), json.indexOf('E'));

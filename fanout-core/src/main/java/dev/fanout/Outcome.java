@@ -4,7 +4,10 @@ package dev.fanout;
 import java.time.Duration;
 import java.util.Objects;
 
-/** What a projection says of an event that it was handed. Throwing says the same as {@link #failed(Throwable)}. */
+/**
+ * The result of delivering an event to a projection or queue handler. Throwing an exception is equivalent to returning
+ * {@link #failed(Throwable)}.
+ */
 public sealed interface Outcome {
 
     /** The derived store holds the event's effect. */
@@ -13,9 +16,9 @@ public sealed interface Outcome {
     }
 
     /**
-     * The event has no effect here, on purpose: it counts as delivered and is reported as skipped.
+     * The event is deliberately ignored. It counts as delivered and is reported as skipped.
      *
-     * @param why the reason, for people
+     * @param why a human-readable reason
      */
     record Skip(String why) implements Outcome {
 
@@ -26,16 +29,16 @@ public sealed interface Outcome {
     }
 
     /**
-     * The store can't take the event now. It and everything behind it in its partition waits.
+     * The store cannot accept the event now. The event and all later events in its partition wait.
      *
-     * @param after how long to wait, zero or more, at most a year; a projection is left alone for ten milliseconds at the least
+     * @param after the delay, from zero to a year; a projection is retried after at least 10 ms
      */
     record Retry(Duration after) implements Outcome {
 
         /**
-         * Checks the time.
+         * Checks the delay.
          *
-         * @throws IllegalArgumentException if the time is negative, or more than 365 days
+         * @throws IllegalArgumentException if the delay is negative, or more than 365 days
          */
         public Retry {
             if (Objects.requireNonNull(after, "after").isNegative()) {
@@ -46,9 +49,9 @@ public sealed interface Outcome {
     }
 
     /**
-     * The event can't be applied, and another attempt would not help: its entity is set aside at once.
+     * The event cannot be applied, and a retry would not help. Its entity is parked immediately.
      *
-     * @param why the reason, for people
+     * @param why a human-readable reason
      */
     record Park(String why) implements Outcome {
 
@@ -59,9 +62,9 @@ public sealed interface Outcome {
     }
 
     /**
-     * The event is of a kind that this release has no code for. The child is left to processes that know it.
+     * This release of the application cannot handle the event. The process leaves the child to other processes.
      *
-     * @param why what is not known, for people
+     * @param why a description of what is unknown
      */
     record Unknown(String why) implements Outcome {
 
@@ -72,10 +75,10 @@ public sealed interface Outcome {
     }
 
     /**
-     * Applying the event failed. It is tried again after a pause that grows; an event that keeps failing while others succeed
-     * is set aside with its entity.
+     * Applying the event failed. It is retried with exponential backoff. If it keeps failing while other events
+     * succeed, its entity is parked.
      *
-     * @param cause why
+     * @param cause the failure
      */
     record Failed(Throwable cause) implements Outcome {
 
@@ -95,7 +98,7 @@ public sealed interface Outcome {
     }
 
     /**
-     * Says that the derived store holds the event's effect.
+     * Reports that the derived store holds the event's effect.
      *
      * @return the outcome
      */
@@ -104,9 +107,9 @@ public sealed interface Outcome {
     }
 
     /**
-     * Says that the event has no effect here, on purpose.
+     * Reports that the event is deliberately ignored.
      *
-     * @param why the reason, for people
+     * @param why a human-readable reason
      * @return the outcome
      */
     static Outcome skip(String why) {
@@ -114,9 +117,9 @@ public sealed interface Outcome {
     }
 
     /**
-     * Says that the store can't take the event now.
+     * Reports that the store cannot accept the event now.
      *
-     * @param after how long to wait, zero or more
+     * @param after the delay before the next attempt, zero or more
      * @return the outcome
      */
     static Outcome retry(Duration after) {
@@ -124,10 +127,10 @@ public sealed interface Outcome {
     }
 
     /**
-     * Says that the event can't be applied, and that another attempt would not help: its entity is set aside with it, later
-     * events of the entity queue up behind, and everything else goes on.
+     * Reports that the event cannot be applied and that a retry would not help. fanout parks the entity, stores its
+     * later events behind this one, and continues with other entities.
      *
-     * @param why the reason, for people
+     * @param why a human-readable reason
      * @return the outcome
      */
     static Outcome park(String why) {
@@ -135,11 +138,12 @@ public sealed interface Outcome {
     }
 
     /**
-     * Says that this release does not know what to make of the event, as happens while a newer one is rolled out that appends it.
-     * This process gives the child up until it is started anew, and one that has not said so goes on before the event. While there
-     * is none, the child stands still, and {@link FanoutListener#unowned} is told. A queue's item goes to another consumer.
+     * Reports that this release of the application cannot handle the event, for example because a newer release
+     * appended it during a rolling deployment. This process stops running the child until it restarts, and another
+     * process resumes at this event. If no process can, the child stops and {@link FanoutListener#unowned} is called. A
+     * queue item goes to another consumer.
      *
-     * @param why what is not known, such as the event's type, for people
+     * @param why a description of what is unknown, such as the event type
      * @return the outcome
      */
     static Outcome unknown(String why) {
@@ -147,9 +151,9 @@ public sealed interface Outcome {
     }
 
     /**
-     * Says that applying the event failed.
+     * Reports that applying the event failed.
      *
-     * @param cause why
+     * @param cause the failure
      * @return the outcome
      */
     static Outcome failed(Throwable cause) {

@@ -4,41 +4,43 @@ package dev.fanout;
 import java.util.List;
 
 /**
- * The entities that are parked for one instance of a queue, because its filter function went on failing for them. Their later events
- * wait behind the one that failed, however long the stream keeps its records.
+ * The entities that are parked for one queue instance because its filter function kept failing for them. Their later
+ * events are kept behind the failed one, regardless of the stream's retention.
  *
- * <p>Safe for use by many threads and nodes. Every method throws what those of {@link Queue} do.
+ * <p>Safe for concurrent use by many threads and processes. The methods throw the same exceptions as those of {@link
+ * Queue}.
  */
 public interface ParkedEntities {
 
     /**
-     * Lists them.
+     * Lists the parked entities.
      *
-     * @param limit how many at the most, 1 or more
-     * @return the entities, those parked longest first; empty if there is no such instance
+     * @param limit the maximum number of results, 1 or more
+     * @return the entities, longest parked first; empty if there is no such instance
      */
     List<ParkedEntity> list(int limit);
 
     /**
-     * Has the events of all of them shown again, in order, to the filter that the instance has then.
+     * Requeues all parked events. The instance's current filter evaluates them again, in order.
      *
-     * @return how many entities these are
+     * @return the number of entities
      */
     long requeue();
 
     /**
-     * Has the events of one shown again, as {@link #requeue()} does.
+     * Requeues one entity's parked events, as {@link #requeue()} does.
      *
-     * @param entity which one
-     * @return false if it is not parked
+     * @param entity the entity
+     * @return false if the entity is not parked
      */
     boolean requeue(EntityRef entity);
 
     /**
-     * Gives up the events that wait of one, and counts them in {@link Queue.Instance#discarded()}. Its later events come as usual.
+     * Discards one entity's parked events and counts them in {@link Queue.Instance#discarded()}. Its later events are
+     * delivered normally.
      *
-     * @param entity which one
-     * @return false if it is not parked
+     * @param entity the entity
+     * @return false if the entity is not parked
      */
     boolean discard(EntityRef entity);
 }

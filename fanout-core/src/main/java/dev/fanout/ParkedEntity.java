@@ -5,16 +5,16 @@ import java.time.Instant;
 import java.util.UUID;
 
 /**
- * An entity that a child has set aside, with the event that failed.
+ * An entity that a child has parked (dead-lettered), with the event that failed.
  *
- * @param entity which entity
- * @param version the version of the event that failed
- * @param event the identity of that event
- * @param cause what was said of it
- * @param attempts how often it was tried
- * @param parkedAt when it was set aside, by the database's clock
- * @param lastTriedAt when it was last tried, by the database's clock
- * @param waiting how many events of the entity wait, the failed one included
+ * @param entity the entity
+ * @param version the version of the failed event
+ * @param event the id of the failed event
+ * @param cause a description of the failure
+ * @param attempts the number of attempts
+ * @param parkedAt when the entity was parked, by the database's clock
+ * @param lastTriedAt the time of the last attempt, by the database's clock
+ * @param waiting the number of the entity's parked events, including the failed one
  */
 public record ParkedEntity(
         EntityRef entity,

@@ -6,12 +6,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON document with the codec that reads it.
+ * A JSON document and the codec that decodes it.
  *
- * <p>PostgreSQL keeps documents as {@code jsonb}: what is read back has the same members and values, but not the same
- * bytes (white space, the order of members, and all but the last of repeated members are gone).
+ * <p>PostgreSQL stores documents as {@code jsonb}, which preserves members and values but not white space, member order
+ * or duplicate members (the last one wins).
  *
- * <p>Immutable and safe for use by many threads. Equal when the text is equal.
+ * <p>Immutable and thread-safe. Two payloads are equal if their text is equal.
  */
 public final class Payload {
 
@@ -24,10 +24,10 @@ public final class Payload {
     }
 
     /**
-     * Makes a payload of text that is known to be JSON.
+     * Creates a payload from text that is known to be JSON.
      *
      * @param json the document
-     * @param codec what decodes it
+     * @param codec the codec that decodes it
      * @return the payload
      */
     public static Payload of(String json, Codec codec) {
@@ -46,8 +46,8 @@ public final class Payload {
     /**
      * Decodes the document.
      *
-     * @param <P> the type wanted
-     * @param type the class wanted
+     * @param <P> the target type
+     * @param type the target class
      * @return the decoded object; null for the JSON value {@code null}
      * @throws CodecException if the document does not fit the class
      */

@@ -11,18 +11,17 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides about a payload by conditions on paths, in one pass over its text: the paths form a tree, which is walked along
- * with the document, and what no path leads to is skipped. Conditions are bits: a set of those that hold is a number.
+ * Evaluates payload conditions in one pass over the JSON text. The paths form a tree that is walked along with the
+ * document, and all other members are skipped. Each condition is one bit of a {@code long} mask.
  *
- * <p>As in {@code jsonb}, the last of repeated members counts: one that comes again takes back what an earlier one said.
- * Immutable.
+ * <p>As in {@code jsonb}, the last of duplicate members wins. Immutable.
  */
 final class PayloadConditions {
 
     private final Node root = new Node();
     private final long all;
 
-    /** A place in the document that a path leads to or through. */
+    /** A node in the tree of paths. */
     private static final class Node {
         private final Map<String, Node> members = new HashMap<>();
         private final List<Check> checks = new ArrayList<>();
@@ -30,7 +29,7 @@ final class PayloadConditions {
         private long below;
     }
 
-    /** A condition that compares; text is kept without its quotes, as it is found. */
+    /** A comparison. Strings are kept unquoted, as the reader returns them. */
     private record Check(long bit, Set<String> texts, Set<String> literals) {}
 
     private PayloadConditions(List<Condition> conditions) {
@@ -40,12 +39,7 @@ final class PayloadConditions {
         this.all = root.below;
     }
 
-    /**
-     * Makes them ready for use.
-     *
-     * @param conditions what has to hold, 64 conditions at the most
-     * @return the conditions, ready for use
-     */
+    /** Compiles up to 64 conditions. */
     static PayloadConditions of(List<Condition> conditions) {
         return new PayloadConditions(conditions);
     }
@@ -74,11 +68,7 @@ final class PayloadConditions {
     }
 
     /**
-     * Decides.
-     *
-     * @param json the payload
-     * @return whether all conditions hold
-     * @throws dev.fanout.CodecException if there are conditions, and it is not JSON
+     * Returns whether all conditions hold; throws {@link CodecException} if it must read a payload that is not JSON.
      */
     boolean holds(String json) {
         return all == 0 || read(root, new JsonReader(json)) == all;

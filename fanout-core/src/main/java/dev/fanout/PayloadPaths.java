@@ -6,14 +6,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what stands at some paths of a payload, in one pass over its text: the paths form a tree, which is walked along with the
- * document, and what no path leads to is skipped. As in {@code jsonb}, the last of repeated members counts.
+ * Reads the values at a set of paths in one pass over the JSON text. The paths form a tree that is walked along with
+ * the document, and all other members are skipped. As in {@code jsonb}, the last of duplicate members wins.
  */
 final class PayloadPaths {
 
     private final Node root = new Node();
 
-    /** A place in the document that a path leads to or through, and how many paths do. */
+    /** A node in the tree of paths, with reference counts. */
     private static final class Node {
         private final Map<String, Node> members = new HashMap<>();
         private @Nullable String path;
@@ -36,7 +36,7 @@ final class PayloadPaths {
         node.ending++;
     }
 
-    /** Takes back one {@link #add} of the path. */
+    /** Undoes one {@link #add} of the path. */
     void remove(String path) {
         Node node = root;
         node.uses--;
@@ -56,11 +56,7 @@ final class PayloadPaths {
     }
 
     /**
-     * Reads.
-     *
-     * @param json the payload
-     * @return the values that are neither objects nor arrays, by path, in the form that a filter's conditions have
-     * @throws CodecException if it is not JSON
+     * Returns the scalar values by path, in canonical form; throws {@link CodecException} if the payload is not JSON.
      */
     Map<String, String> read(String json) {
         Map<String, String> found = new HashMap<>();
@@ -104,7 +100,7 @@ final class PayloadPaths {
         json.expect('}');
     }
 
-    /** What an earlier member of the same name said. */
+    /** Removes the values read from an earlier member with the same name. */
     private static void forget(Node node, Map<String, String> found) {
         if (node.path != null) {
             found.remove(node.path);

@@ -7,45 +7,37 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * How far something long has come.
+ * The progress of a long-running operation.
  *
- * @param what what it is about, for people
- * @param done how much of it is done
- * @param total how much there was to do when it began; never less than what is done
- * @param elapsed how long it has taken so far
- * @param over whether it has ended, one way or another
+ * @param what a human-readable label
+ * @param done the units of work completed
+ * @param total the units of work at the start; never less than {@code done}
+ * @param elapsed the time since the start
+ * @param over whether the operation has ended, successfully or not
  */
 public record Progress(String what, long done, long total, Duration elapsed, boolean over) {
 
-    /** Checks that nothing is null, and keeps the total at what is done, or above. */
+    /** Checks that nothing is null, and raises {@code total} to at least {@code done}. */
     public Progress {
         Objects.requireNonNull(what, "what");
         Objects.requireNonNull(elapsed, "elapsed");
         total = Math.max(total, done);
     }
 
-    /**
-     * Returns which part of it is done.
-     *
-     * @return 0 to 1; 1 where there is nothing to do
-     */
+    /** {@return the completed fraction from 0 to 1; 1 if there is no work} */
     public double share() {
         return total == 0 ? 1 : (double) done / total;
     }
 
-    /**
-     * Returns how fast it goes.
-     *
-     * @return how much was done in a second, on average since it began
-     */
+    /** {@return the average units of work per second since the start} */
     public double rate() {
         return elapsed.isZero() ? 0 : done * 1e9 / elapsed.toNanos();
     }
 
     /**
-     * Returns how long the rest takes, if it goes on like this.
+     * Estimates the remaining time at the average rate.
      *
-     * @return the time; zero once it is over, and empty before anything is done
+     * @return the estimate; zero once the operation has ended, and empty before any work is done
      */
     public Optional<Duration> remaining() {
         if (over || done == total) {
@@ -54,7 +46,7 @@ public record Progress(String what, long done, long total, Duration elapsed, boo
         return rate() == 0 ? Optional.empty() : Optional.of(Duration.ofMillis((long) ((total - done) * 1e3 / rate())));
     }
 
-    /** Returns one line for people: done, total, rate, remaining. */
+    /** Returns a one-line summary with the counts, the rate and the remaining time. */
     @Override
     public String toString() {
         String left = remaining()

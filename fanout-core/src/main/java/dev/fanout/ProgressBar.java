@@ -8,8 +8,8 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Shows progress as a bar on one line of a terminal: done, total, rate, remaining. Where the process has no terminal, as in a build
- * or a container, a new line follows every two seconds instead. Safe for use by many threads; one bar is for one thing at a time.
+ * Draws a one-line progress bar with the counts, the rate and the remaining time. Without a terminal, as in a build or
+ * a container, it prints a new line every two seconds instead. Thread-safe; use a bar for one operation at a time.
  */
 public final class ProgressBar implements Consumer<Progress> {
 
@@ -28,20 +28,20 @@ public final class ProgressBar implements Consumer<Progress> {
     }
 
     /**
-     * Makes a bar.
+     * Creates a progress bar.
      *
      * @param out the terminal, such as {@link System#err}
      * @return the bar, not shown yet
      */
-    @SuppressWarnings("SystemConsoleNull") // JDK 22 to 24 may have one without a terminal: then there is a bar, too
+    @SuppressWarnings("SystemConsoleNull") // JDK 22 to 24 may return a console without a terminal; a bar is drawn there too
     public static ProgressBar on(PrintStream out) {
         return new ProgressBar(Objects.requireNonNull(out, "out"), System.console() != null);
     }
 
     /**
-     * Draws the bar over what it was before. The line ends with what it shows.
+     * Redraws the bar, and ends the line when the operation is over.
      *
-     * @param progress how far it is
+     * @param progress the current progress
      */
     @Override
     public synchronized void accept(Progress progress) {

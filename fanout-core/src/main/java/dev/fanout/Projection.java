@@ -6,34 +6,35 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Copies events into a store outside the primary's transaction: a search index, a cache, a graph, another service.
+ * Writes events to an external store, such as a search index, a cache, a graph database or another service.
  *
- * <p>One projection is called by one thread at a time per partition, and by as many threads at once as its stream has
- * partitions on this node; events of one entity always come in version order. No database connection of the engine is
- * held meanwhile. An event may come again after a failure, a crash, a lost lease or a lost connection, so the effect
- * must be repeatable: write by identity, and let the store compare {@link Event#gateVersion()} where it can (declared
- * by {@link ChildSpec#selfGated}).
+ * <p>By default, one thread per partition calls the projection, so calls for different partitions run concurrently. The
+ * events of one entity always arrive in version order. The engine holds no database connection during a call.
+ *
+ * <p>Delivery is at least once: a failure, a crash, a lost lease or a lost connection can repeat an event. Make writes
+ * idempotent. Write by entity id and, if the store can, let it compare {@link Event#gateVersion()} and declare the
+ * child with {@link ChildSpec#selfGated}.
  */
 @FunctionalInterface
 public interface Projection {
 
     /**
-     * Makes the derived store hold the event's effect, durably, before it returns {@link Outcome#applied()}.
+     * Applies an event. Its effect must be durable before this method returns {@link Outcome#applied()}.
      *
-     * @param event the event, newer than all that this projection applied of its entity
-     * @return what became of it
-     * @throws Exception if it failed; the same as returning {@link Outcome#failed}
+     * @param event the event, newer than every event of its entity that this projection has applied
+     * @return the outcome
+     * @throws Exception on failure; equivalent to returning {@link Outcome#failed}
      */
     Outcome apply(Event event) throws Exception;
 
     /**
-     * Takes a slab of events at once, in order. Override it where the store is faster in bulk; by default the events
-     * are applied one after another up to the first that is not acknowledged.
+     * Applies a batch of events in order. Override this method if the store is faster in bulk. The default applies the
+     * events one by one and stops at the first that is not acknowledged.
      *
-     * @param slab the events in log order, at least one
-     * @return the outcomes of the first so many events, in order. Events without an outcome, and all behind the first
-     *     that is not acknowledged, are delivered again
-     * @throws Exception if all of it failed; then all of it is delivered again
+     * @param slab the batch in log order, never empty
+     * @return the outcomes of a prefix of the batch, in order. Events without an outcome, and all events after the
+     *     first unacknowledged one, are delivered again
+     * @throws Exception if the whole batch failed; the whole batch is delivered again
      */
     default List<Outcome> apply(List<Event> slab) throws Exception {
         List<Outcome> outcomes = new ArrayList<>(slab.size());
@@ -48,12 +49,12 @@ public interface Projection {
     }
 
     /**
-     * Empties the derived store, so that it can be filled again from history.
+     * Empties the derived store before a rebuild in place. The default throws {@link FanoutException}.
      *
-     * @throws Exception if it could not be emptied
+     * @throws Exception if the store cannot be emptied
      */
     default void reset() throws Exception {
-        throw new FanoutException(getClass().getName() + " does not say how its store is emptied: override reset()");
+        throw new FanoutException(getClass().getName() + " cannot empty its store: override reset()");
     }
 
     private Outcome outcomeOf(Event event) {
@@ -63,7 +64,7 @@ public interface Projection {
             Thread.currentThread().interrupt();
             return Outcome.failed(interrupted);
         } catch (Throwable failure) {
-            // an Error, too: thrown on, it would take the outcomes of the events before this one with it
+            // Includes Error: rethrowing would discard the outcomes of the earlier events in the batch.
             return Outcome.failed(failure);
         }
     }

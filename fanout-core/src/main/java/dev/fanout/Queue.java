@@ -8,88 +8,79 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue of a stream's events: many instances, each with a waiting line of its own.
+ * Distributes a stream's events to many instances (subscribers), each with its own queue of items.
  *
- * <p>An event is put into the line of every instance that it matches, in the transaction that moves the queue's cursor: once, and
- * for one entity in version order. A slow instance fills only its own line.
+ * <p>An event is enqueued for every matching instance exactly once, in the transaction that moves the queue's cursor.
+ * The events of one entity are enqueued in version order. A slow instance does not affect the others. The items of a
+ * detached queue can still be claimed and settled.
  *
- * <p>Every method that names a tenant has a form without, for the {@linkplain EntityRef#DEFAULT_TENANT default tenant}.
+ * <p>Each method that takes a tenant has an overload for the {@linkplain EntityRef#DEFAULT_TENANT default tenant}.
  *
- * <p>Safe for use by many threads and many nodes at once, started or not. Every method throws {@link UnknownChildException} if no
- * queue of the name is attached, {@link StoreUnavailableException} if the database can't be reached, {@link ClosedException} once
- * the engine is closed, {@link IllegalArgumentException} for a tenant or an instance that can't have such a name, and {@link
- * NullPointerException}, naming the argument and the place in a list, for null. Every method that settles items throws {@link
- * IllegalArgumentException} if one was claimed from another queue; nothing has become of any then.
- *
- * <p>What waits in the lines of a queue that was detached can still be claimed and settled.
+ * <p>Safe for concurrent use by many threads and processes, whether or not the engine is started. Every method throws
+ * {@link UnknownChildException} if no queue with this name is attached, {@link StoreUnavailableException} if the
+ * database is unreachable, {@link ClosedException} if the engine is closed, {@link IllegalArgumentException} for an
+ * invalid tenant or instance id, and {@link NullPointerException} for a null argument or list element. A method that
+ * settles items throws {@link IllegalArgumentException}, and settles none, if any item was claimed from another queue.
  */
 public interface Queue {
 
-    /** What an instance gets now. */
+    /** The delivery state of an instance. */
     enum State {
-        /** What the queue comes to. */
+        /** The instance receives events as the queue reads them. */
         FLOWING,
-        /** What it has missed, from the stream, until it is where the queue is. */
+        /** The instance is reading missed events from the stream until it reaches the queue's cursor. */
         CATCHING_UP,
-        /** Nothing: as many items wait as may. It catches up when half of them are gone. */
+        /** The instance is at its depth limit and receives nothing. It catches up when half of its items are gone. */
         SATURATED,
-        /** Nothing of entities for which its function fails, until it succeeds; nothing at all while it fails for all. */
+        /**
+         * The filter function is failing. The affected entities wait until it succeeds; if it fails for all, the whole
+         * instance waits.
+         */
         FAILING,
-        /** Nothing of entities for which its function went on failing: see {@link Queue#parked(String, String)}. */
+        /** Entities are parked because the filter function kept failing: see {@link Queue#parked(String, String)}. */
         PARKED
     }
 
     /**
-     * An instance as it is stored.
+     * A registered instance.
      *
-     * @param spec its description
-     * @param state what it gets now; of several partitions that differ, the last of these states
-     * @param cause what its function failed with; null where it does not fail
-     * @param lost how many records the stream removed before it had caught up with them, whether or not it wanted them, or had got
-     *     them before the queue was attached anew
-     * @param discarded how many parked events were given up
+     * @param spec the instance's description
+     * @param state the delivery state; if partitions differ, the state that is declared last in {@link State}
+     * @param cause the filter function's failure, or null if it is not failing
+     * @param lost the number of records that retention removed before the instance caught up with them. It includes
+     *     records that do not match its filter, and records that it received before the queue was reattached
+     * @param discarded the number of parked events that were discarded
      */
     record Instance(
             InstanceSpec spec, State state, @Nullable String cause, long lost, long discarded) {}
 
-    /** An event that waited for an instance, in a consumer's hands. */
+    /** An event that a consumer has claimed from an instance's queue. */
     interface Item {
 
-        /**
-         * Returns whose instance it was for.
-         *
-         * @return the tenant
-         */
+        /** {@return the instance's tenant} */
         String tenant();
 
-        /**
-         * Returns which instance it was for.
-         *
-         * @return the instance's id
-         */
+        /** {@return the instance's id} */
         String instance();
 
-        /**
-         * Returns the event.
-         *
-         * @return the event, the same for all instances that got it
-         */
+        /** {@return the event, which is the same for all instances that received it} */
         Event event();
 
         /**
-         * Returns how often it has been handed out, this time included.
+         * Returns the number of deliveries of this item, including this one.
          *
-         * @return 1 or more; above 1, what was done with it before may have taken effect
+         * @return 1 or more; above 1, an earlier attempt may have taken effect
          */
         int attempt();
     }
 
     /**
-     * What became of items that a consumer wanted to settle.
+     * The result of settling items.
      *
-     * @param done those with which it was done as asked
-     * @param lost those that were not the consumer's any more: their lease was over and they were given to somebody else, they had
-     *     been settled before, or they are gone with their instance, some time after its removal. Nothing has become of them
+     * @param done the items to which the operation was applied
+     * @param lost the items that the caller no longer held, which are unchanged. Their lease expired and another
+     *     consumer claimed them, they were already settled, or they were deleted some time after their instance was
+     *     removed
      */
     record Settled(List<Item> done, List<Item> lost) {
 
@@ -99,33 +90,29 @@ public interface Queue {
             lost = List.copyOf(lost);
         }
 
-        /**
-         * Returns whether it was done with all of them.
-         *
-         * @return false if any was lost
-         */
+        /** {@return whether no item was lost} */
         public boolean complete() {
             return lost.isEmpty();
         }
     }
 
     /**
-     * How much waits for an instance.
+     * The backlog of an instance.
      *
-     * @param tenant whose instance
-     * @param instance which one
-     * @param items how many items wait or are in flight
-     * @param dead how many have failed as often as they may
-     * @param age how long the oldest of the first has waited; zero where there is none
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @param items the number of items that are waiting or in flight
+     * @param dead the number of dead items
+     * @param age the age of the oldest item that is waiting or in flight; zero if there is none
      */
     record Depth(String tenant, String instance, long items, long dead, Duration age) {}
 
     /**
-     * An item that has failed as often as it may. It is kept, and holds nothing back.
+     * An item that has exhausted its attempts. It is kept and does not block other items.
      *
-     * @param item the item, as it was handed out last
-     * @param cause what it failed with
-     * @param diedAt when that was, by the database's clock
+     * @param item the item as last delivered
+     * @param cause the failure
+     * @param diedAt the time of the last failure, by the database's clock
      */
     record Dead(Item item, String cause, Instant diedAt) {
 
@@ -137,50 +124,47 @@ public interface Queue {
         }
     }
 
-    /**
-     * Returns the queue's name.
-     *
-     * @return the name of the child that it is
-     */
+    /** {@return the name of the queue's child} */
     String name();
 
     /**
-     * Registers an instance, or changes it if it is there. It is stored, and holds for all that is published from then on,
-     * whichever node runs the queue. Where it starts counts the first time only.
+     * Registers an instance, or updates an existing one. The description is stored and applies on every node to all
+     * events published afterwards. The start position applies only to the first registration.
      *
-     * @param instance its description
-     * @return whether it is new
-     * @throws RecordsRemovedException if it is to start at a moment since when the stream has removed records
-     * @throws CodecException if its config can't be encoded, or is not JSON
-     * @throws IllegalArgumentException if it filters by a function that no process knows which could run the queue
+     * @param instance the instance's description
+     * @return whether the instance is new
+     * @throws RecordsRemovedException if retention has removed records published since the instance's start time
+     * @throws CodecException if the config cannot be encoded or is not JSON
+     * @throws IllegalArgumentException if no process that can run the queue has the instance's filter function
      */
     boolean register(InstanceSpec instance);
 
     /**
-     * Registers or changes many instances in one transaction.
+     * Registers or updates many instances in one transaction. If it throws one of the exceptions below, nothing is
+     * changed.
      *
-     * @param instances their descriptions; one that occurs twice ends as the last says
-     * @return how many are new
-     * @throws RecordsRemovedException if one is to start at a moment since when the stream has removed records; nothing was changed
-     * @throws CodecException if a config can't be encoded, or is not JSON; nothing was changed
-     * @throws IllegalArgumentException if one filters by a function that no process knows which could run the queue; nothing was changed
+     * @param instances the descriptions; if an instance occurs twice, the last description applies
+     * @return the number of new instances
+     * @throws RecordsRemovedException if retention has removed records published since an instance's start time
+     * @throws CodecException if a config cannot be encoded or is not JSON
+     * @throws IllegalArgumentException if no process that can run the queue has an instance's filter function
      */
     int register(List<InstanceSpec> instances);
 
     /**
-     * Removes an instance and all that waits for it.
+     * Removes an instance and all its items.
      *
-     * @param tenant whose instance
-     * @param id which one
-     * @return false if there is none
+     * @param tenant the instance's tenant
+     * @param id the instance's id
+     * @return false if there is no such instance
      */
     boolean remove(String tenant, String id);
 
     /**
      * Removes an instance of the default tenant, as {@link #remove(String, String)} does.
      *
-     * @param id which one
-     * @return false if there is none
+     * @param id the instance's id
+     * @return false if there is no such instance
      */
     default boolean remove(String id) {
         return remove(EntityRef.DEFAULT_TENANT, id);
@@ -189,9 +173,9 @@ public interface Queue {
     /**
      * Lists a tenant's instances.
      *
-     * @param tenant whose instances
-     * @param limit how many at the most, 1 or more
-     * @return the instances by id
+     * @param tenant the tenant
+     * @param limit the maximum number of results, 1 or more
+     * @return the instances, ordered by id
      * @throws IllegalArgumentException if the limit is not positive
      */
     List<Instance> instances(String tenant, int limit);
@@ -199,40 +183,41 @@ public interface Queue {
     /**
      * Lists the default tenant's instances, as {@link #instances(String, int)} does.
      *
-     * @param limit how many at the most, 1 or more
-     * @return the instances by id
+     * @param limit the maximum number of results, 1 or more
+     * @return the instances, ordered by id
      */
     default List<Instance> instances(int limit) {
         return instances(EntityRef.DEFAULT_TENANT, limit);
     }
 
     /**
-     * Returns the entities that are parked for an instance. The database is not asked yet.
+     * Returns the entities that are parked for an instance. This call does not query the database.
      *
-     * @param tenant whose instance
-     * @param instance which one
-     * @return access to them
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @return a handle for listing, requeueing and discarding them
      */
     ParkedEntities parked(String tenant, String instance);
 
     /**
-     * Returns the entities that are parked for an instance of the default tenant, as {@link #parked(String, String)} does.
+     * Returns the entities that are parked for an instance of the default tenant, as {@link #parked(String, String)}
+     * does.
      *
-     * @param instance which one
-     * @return access to them
+     * @param instance the instance's id
+     * @return a handle for listing, requeueing and discarding them
      */
     default ParkedEntities parked(String instance) {
         return parked(EntityRef.DEFAULT_TENANT, instance);
     }
 
     /**
-     * Claims items of any instances, in turn, each in the order of its policy, and no more of one than may be in flight. Nothing is
-     * locked while the consumer works: the items are its own until it settles them, or until the lease is over and somebody else
-     * claims. Those of one entity come in order: handle them so.
+     * Claims items from all instances in turn. Each instance's policy and in-flight limit apply. No lock is held while
+     * the caller works. The caller holds the items until it settles them, or until the lease expires and another
+     * consumer claims them. The items of one entity are returned in order and must be handled in that order.
      *
-     * @param most how many items at the most, 1 to 10,000
-     * @param lease for how long they are the caller's, more than zero and at most a day
-     * @return the items; empty if nothing waits that may be handed out now
+     * @param most the maximum number of items, 1 to 10,000
+     * @param lease the lease duration, more than zero and at most a day
+     * @return the items; empty if none is available
      * @throws IllegalArgumentException if a number is out of range
      */
     List<Item> claim(int most, Duration lease);
@@ -240,11 +225,11 @@ public interface Queue {
     /**
      * Claims items of one instance.
      *
-     * @param tenant whose instance
-     * @param instance which one
-     * @param most how many items at the most, 1 to 10,000
-     * @param lease for how long they are the caller's, more than zero and at most a day
-     * @return the items; empty if nothing waits that may be handed out now, or there is no such instance
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @param most the maximum number of items, 1 to 10,000
+     * @param lease the lease duration, more than zero and at most a day
+     * @return the items; empty if none is available or there is no such instance
      * @throws IllegalArgumentException if a number is out of range
      */
     List<Item> claim(String tenant, String instance, int most, Duration lease);
@@ -252,9 +237,9 @@ public interface Queue {
     /**
      * Claims items of one instance of the default tenant, as {@link #claim(String, String, int, Duration)} does.
      *
-     * @param instance which one
-     * @param most how many items at the most, 1 to 10,000
-     * @param lease for how long they are the caller's, more than zero and at most a day
+     * @param instance the instance's id
+     * @param most the maximum number of items, 1 to 10,000
+     * @param lease the lease duration, more than zero and at most a day
      * @return the items
      */
     default List<Item> claim(String instance, int most, Duration lease) {
@@ -262,49 +247,51 @@ public interface Queue {
     }
 
     /**
-     * Removes items that are done, durably, in one round trip.
+     * Acknowledges items and removes them durably, in one round trip. An item can be acknowledged only once, by the
+     * consumer that holds it.
      *
-     * @param items what was claimed of this queue, of any instances
-     * @return which of them are done; an item is acknowledged once, by whoever has it
+     * @param items items claimed from this queue, of any instances
+     * @return the acknowledged and the lost items
      */
     Settled acknowledge(List<Item> items);
 
     /**
-     * Gives items back, to be handed out again after a while. It does not count as a failure. Later events of the same entity wait
-     * behind them, others do not.
+     * Releases items for redelivery after a delay. This does not count as a failure. Later events of the same entity
+     * wait; other entities continue.
      *
-     * @param items what was claimed of this queue
-     * @param delay how long they wait, zero or more, at most a year
-     * @return which of them wait again
+     * @param items items claimed from this queue
+     * @param delay the delay, from zero to a year
+     * @return the released and the lost items
      * @throws IllegalArgumentException if the delay is out of range
      */
     Settled release(List<Item> items, Duration delay);
 
     /**
-     * Gives items back that failed. They are handed out again after a pause that grows ({@link Settings#retryBackoff()}); after
-     * {@link Settings#attempts()} failures they are dead. A lease that ended counts as a failure, too.
+     * Marks items as failed. They are redelivered with exponential backoff ({@link Settings#retryBackoff()}) and become
+     * dead after {@link Settings#attempts()} failures. An expired lease also counts as a failure.
      *
-     * @param items what was claimed of this queue
-     * @param cause why, for people
-     * @return which of them were taken back
+     * @param items items claimed from this queue
+     * @param cause a human-readable reason
+     * @return the failed and the lost items
      */
     Settled fail(List<Item> items, String cause);
 
     /**
-     * Keeps items for longer.
+     * Extends the lease on items.
      *
-     * @param items what was claimed of this queue
-     * @param lease for how long from now on, more than zero and at most a day
-     * @return which of them are still the caller's
+     * @param items items claimed from this queue
+     * @param lease the new lease duration from now, more than zero and at most a day
+     * @return the extended and the lost items
      * @throws IllegalArgumentException if the lease is out of range
      */
     Settled extend(List<Item> items, Duration lease);
 
     /**
-     * Begins to work off what waits, on threads of the engine's, until it is stopped or the engine is closed. It needs no {@link
-     * Fanout#start()}. While the database can't be reached it waits, and the caller goes on.
+     * Starts a consumer on engine threads. It runs until it is stopped or the engine is closed, and does not require
+     * {@link Fanout#start()}. If the database is unreachable, this method still returns and the consumer retries in the
+     * background.
      *
-     * @param spec who handles the items, and how many at a time
+     * @param spec the handler and its concurrency
      * @return the running consumer
      */
     Consumer consume(ConsumerSpec spec);
@@ -312,10 +299,10 @@ public interface Queue {
     /**
      * Lists the dead items of an instance.
      *
-     * @param tenant whose instance
-     * @param instance which one
-     * @param limit how many at the most, 1 or more
-     * @return the items, those that died first in front
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @param limit the maximum number of results, 1 or more
+     * @return the items, in the order in which they became dead
      * @throws IllegalArgumentException if the limit is not positive
      */
     List<Dead> dead(String tenant, String instance, int limit);
@@ -323,47 +310,48 @@ public interface Queue {
     /**
      * Lists the dead items of an instance of the default tenant, as {@link #dead(String, String, int)} does.
      *
-     * @param instance which one
-     * @param limit how many at the most, 1 or more
-     * @return the items, those that died first in front
+     * @param instance the instance's id
+     * @param limit the maximum number of results, 1 or more
+     * @return the items, in the order in which they became dead
      */
     default List<Dead> dead(String instance, int limit) {
         return dead(EntityRef.DEFAULT_TENANT, instance, limit);
     }
 
     /**
-     * Lets the dead items of an instance be handed out again, as if they had never failed.
+     * Makes an instance's dead items available again and resets their failure counts.
      *
-     * @param tenant whose instance
-     * @param instance which one
-     * @return how many these are
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @return the number of requeued items
      */
     long requeue(String tenant, String instance);
 
     /**
-     * Lets the dead items of an instance of the default tenant be handed out again, as {@link #requeue(String, String)} does.
+     * Requeues the dead items of an instance of the default tenant, as {@link #requeue(String, String)} does.
      *
-     * @param instance which one
-     * @return how many these are
+     * @param instance the instance's id
+     * @return the number of requeued items
      */
     default long requeue(String instance) {
         return requeue(EntityRef.DEFAULT_TENANT, instance);
     }
 
     /**
-     * Counts what waits for the instances of a tenant, item by item: for people and tests, not for loops.
+     * Counts the items of a tenant's instances. This scans every item, so use it for diagnostics and tests, not for
+     * polling.
      *
-     * @param tenant whose instances
-     * @param limit how many instances at the most, 1 or more
+     * @param tenant the tenant
+     * @param limit the maximum number of instances, 1 or more
      * @return the depths by instance
      * @throws IllegalArgumentException if the limit is not positive
      */
     List<Depth> depths(String tenant, int limit);
 
     /**
-     * Counts what waits for the instances of the default tenant, as {@link #depths(String, int)} does.
+     * Counts the items of the instances of the default tenant, as {@link #depths(String, int)} does.
      *
-     * @param limit how many instances at the most, 1 or more
+     * @param limit the maximum number of instances, 1 or more
      * @return the depths by instance
      */
     default List<Depth> depths(int limit) {

@@ -9,8 +9,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a derived store where it is fresh enough for the reader, and the primary otherwise: whoever has just written sees what it
- * wrote, and all others are served by the derived store. Immutable, and safe for use by many threads.
+ * Provides read-your-writes consistency. A read uses the derived store if that store has applied the client's last
+ * append, and otherwise the primary. Immutable and thread-safe.
  *
  * <pre>{@code
  * Reads assets = Reads.of(fanout, "asset-search", Duration.ofMillis(50));
@@ -27,12 +27,13 @@ public final class Reads {
     }
 
     /**
-     * Makes the reads of what a child drives.
+     * Creates a reader for a child's derived store.
      *
-     * @param fanout an engine, running or not
-     * @param child a child that it declares
-     * @param patience how long a read that brings a token waits for the child, before it goes to the primary; zero only asks
-     * @return the reads
+     * @param fanout the engine, which need not be started
+     * @param child a child that the engine declares
+     * @param patience how long a read with a token waits for the child before it falls back to the primary; zero checks
+     *     without waiting
+     * @return the reader
      * @throws IllegalArgumentException if the child is not declared
      */
     public static Reads of(Fanout<?> fanout, String child, Duration patience) {
@@ -44,15 +45,16 @@ public final class Reads {
     }
 
     /**
-     * Reads from where it is fresh enough.
+     * Reads the derived store if it reflects the token's append, and otherwise the primary.
      *
-     * @param <R> what is read
-     * @param token the {@linkplain Appended#token() token} of what the reader must see; null or empty for a reader that has written
-     *     nothing. What is no token, as anything that a client sends may be, is answered by the primary
-     * @param derived reads the derived store: where the child has applied the event, or never will
-     * @param primary reads the primary: where the child has not applied the event in time, has set it aside, or is being rebuilt
-     * @return what was read
-     * @throws Exception what reading threw
+     * @param <R> the result type
+     * @param token the {@linkplain Appended#token() token} of the append that the client must see; null or empty
+     *     selects the derived store. A malformed token selects the primary
+     * @param derived reads the derived store; called if the child has applied the event or the event never reaches it
+     * @param primary reads the primary; called if the child has not applied the event in time, has parked it, or is
+     *     being rebuilt
+     * @return the result of the read
+     * @throws Exception if the read throws it
      * @throws ClosedException if the engine is closed
      */
     public <R> R fresh(@Nullable String token, Callable<R> derived, Callable<R> primary) throws Exception {

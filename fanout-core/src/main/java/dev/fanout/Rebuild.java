@@ -6,19 +6,19 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * One rebuild of a child, as it is at one moment; once it is over, its report.
+ * A snapshot of a child's rebuild, or its final report.
  *
  * @param child the child's name
- * @param form how it is rebuilt
- * @param state where it is
- * @param examined how many events of the history were looked at; may exceed {@code total} by some that were appended since
- * @param total how many there were when it began; those appended since come by the child's stream
- * @param applied how many took effect in the derived store; may lack those of a page that a fault interrupted
- * @param parked how many entities are set aside at the moment; {@link Children#parked(String)} lists them
- * @param cause what was said of the one that is parked longest; or why the store can't be emptied, which is tried again; or what a
- *     drill has found to differ
- * @param elapsed how long it has taken so far
- * @param ended when it ended, by the database's clock; empty while it goes on
+ * @param form the kind of rebuild
+ * @param state the current phase
+ * @param examined the number of history events read; may exceed {@code total} because of later appends
+ * @param total the number of history events at the start; later events arrive through the child's stream
+ * @param applied the number of events applied to the derived store; may omit those of a page that a failure interrupted
+ * @param parked the number of currently parked entities; {@link Children#parked(String)} lists them
+ * @param cause the failure of the longest-parked entity, the reason why emptying the store is being retried, or the
+ *     difference that a drill found
+ * @param elapsed the time since the start
+ * @param ended the end time, by the database's clock; empty while the rebuild runs
  */
 public record Rebuild(
         String child,
@@ -34,49 +34,41 @@ public record Rebuild(
 
     /** How a child is rebuilt. */
     public enum Form {
-        /** Its store is emptied, and filled again. Until then it holds less than it should. */
+        /** The store is emptied and backfilled. It is incomplete until the rebuild ends. */
         IN_PLACE,
-        /** A second copy of its store is filled while the first one serves, and then takes its place. */
+        /** Blue/green: a new generation is backfilled while the active one serves reads, and then replaces it. */
         BESIDE,
-        /** A second copy of its store is filled, compared with the first one, and dropped ({@link Inspectable}). */
+        /** A new generation is backfilled, compared with the active one, and dropped. See {@link Inspectable}. */
         DRILL
     }
 
-    /** Where a rebuild is. */
+    /** The phase of a rebuild. */
     public enum State {
-        /** Everything that was delivering to the store ends, and the store is emptied. */
+        /** Running deliveries finish, and the store is emptied. */
         EMPTYING,
-        /** The store gets its events from the history, entity by entity in the order of their versions. */
+        /** The store is backfilled from the history, entity by entity in version order. */
         FILLING,
-        /** A copy is held against the one that serves, entity by entity. */
+        /** The new generation is compared with the active one, entity by entity. */
         COMPARING,
-        /** A copy that serves no longer, or was never finished, is dropped. */
+        /** A retired or unfinished generation is dropped. */
         DROPPING,
-        /** The child is what its history says, but for what is parked. */
+        /** The rebuild is complete. The store matches the history, except for parked entities. */
         DONE,
-        /** Somebody has called it off. */
+        /** The rebuild was cancelled. */
         CANCELLED;
 
-        /**
-         * Returns whether nothing follows.
-         *
-         * @return true for the last states
-         */
+        /** {@return whether this state is {@link #DONE} or {@link #CANCELLED}} */
         public boolean isOver() {
             return this == DONE || this == CANCELLED;
         }
     }
 
-    /**
-     * Returns how far it is.
-     *
-     * @return done and total, rate and remaining time
-     */
+    /** {@return the progress of the rebuild} */
     public Progress progress() {
         return new Progress(child, examined, state == State.DONE ? examined : total, elapsed, state.isOver());
     }
 
-    /** Returns one line for people. */
+    /** Returns a one-line summary. */
     @Override
     public String toString() {
         return progress() + ", " + state + " " + form + ", applied " + applied + ", parked " + parked

@@ -6,36 +6,37 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Makes derived stores again from the history: every event that the child would have got by its stream, through the filters on its
- * way, entity by entity and in the order of their versions.
+ * Rebuilds derived stores from the history. A rebuild delivers every event that the child would have received through
+ * its stream and the filters on its delivery path, entity by entity in version order.
  *
- * <p>A rebuild belongs to the database and not to a process: all nodes that run the child take part, each for the partitions that
- * it owns; one that is killed is replaced, and goes on where it was. Appends go on meanwhile, and what they add is delivered when
- * the partition is through with its history.
+ * <p>The state of a rebuild is stored in the database. Each node that runs the child rebuilds the partitions that it
+ * owns, and if a node dies, another resumes from its checkpoint. Appends continue during a rebuild, and a partition
+ * delivers them once its backfill is complete.
  *
- * <p>Safe for use by many threads and many nodes at once. Every method throws {@link StoreUnavailableException} if the database
- * can't be reached, {@link ClosedException} once the engine is closed, {@link UnknownChildException} if there is no attached child of
- * that name, and {@link NullPointerException}, naming the argument, for null.
+ * <p>Safe for concurrent use by many threads and processes. Every method throws {@link StoreUnavailableException} if
+ * the database is unreachable, {@link ClosedException} if the engine is closed, {@link UnknownChildException} if the
+ * named child is not attached, and {@link NullPointerException} for a null argument.
  *
  * @param <T> the application's transaction handle
  */
 public interface Rebuilds<T> {
 
-    /** What is not usual about a rebuild. */
+    /** Options for {@link #start}. */
     enum Option {
         /**
-         * Fills a second copy while the first one serves. The projection has to say how one is opened ({@link Generations}).
+         * Rebuilds blue/green: backfills a new generation while the active one serves reads. The projection must
+         * implement {@link Generations}.
          */
         BESIDE,
         /**
-         * Fills a second copy, compares it with the one that serves, and drops it: so that the way back is known to work before it is
-         * needed. The projection has to say what a copy holds ({@link Inspectable}), and may ask for it on a schedule. What differs is
-         * in {@link Rebuild#cause()}, and marks the child as in need of a rebuild.
+         * Tests the rebuild: backfills a new generation, compares it with the active one, and drops it. The projection
+         * must implement {@link Inspectable}, which can also schedule drills. A difference is reported in {@link
+         * Rebuild#cause()} and marks the child as needing a rebuild.
          */
         DRILL,
         /**
-         * Does again what can't be taken back. Delivers events as if they were new ({@link Event#replayed()} is false), also to a
-         * projection that does not say how its store is emptied.
+         * Repeats irreversible side effects. Delivers events with {@link Event#replayed()} false, and also accepts a
+         * projection that does not override {@code reset}.
          */
         SIDE_EFFECTS,
         /** Rebuilds although history that the child would need was pruned. */
@@ -43,65 +44,69 @@ public interface Rebuilds<T> {
     }
 
     /**
-     * Begins to rebuild a child. If a rebuild of the same form is under way, it is left to go on, so that whoever started one and
-     * was killed can simply do it again. One that was called off goes on to nothing: as long as its copy is being dropped, another
-     * is refused.
+     * Starts rebuilding a child. If a rebuild of the same form is running, it continues, so the caller can safely
+     * repeat this call after a crash. A cancelled rebuild is not resumed, and a new one is refused while its generation
+     * is being dropped.
      *
-     * @param child its name
-     * @param options what is not usual about it
+     * @param child the child's name
+     * @param options the options; none for a rebuild in place
      * @return the rebuild
-     * @throws StartRefusedException if the child can't be rebuilt so, with the reason and the remedy; nothing was changed
+     * @throws StartRefusedException if the child cannot be rebuilt with these options; nothing was changed
      */
     Rebuild start(String child, Option... options);
 
     /**
-     * Reads how far the latest rebuild of a child is, or what it came to.
+     * Reads the progress or result of a child's latest rebuild.
      *
-     * @param child its name
-     * @return the rebuild, if there was one
+     * @param child the child's name
+     * @return the rebuild, or empty if there has been none
      */
     Optional<Rebuild> latest(String child);
 
     /**
-     * Waits for the end of the latest rebuild.
+     * Waits for a child's latest rebuild to end.
      *
-     * @param child its name
-     * @param timeout how long to wait at the most; an interrupt ends it early, with the thread's flag set
-     * @param watcher is told of its progress several times a second, on this thread: a {@link ProgressBar}, for example
-     * @return the rebuild, over or not; empty if there never was one
+     * @param child the child's name
+     * @param timeout the maximum time to wait; an interrupt ends the wait and leaves the thread's interrupt flag set
+     * @param watcher receives the progress several times a second on the calling thread, for example a {@link
+     *     ProgressBar}
+     * @return the rebuild, finished or not; empty if there has been none
      */
     Optional<Rebuild> await(String child, Duration timeout, Consumer<? super Progress> watcher);
 
     /**
-     * Calls a rebuild off. One beside leaves the child as it is. One in place leaves its store half full: it gets what is new from
-     * now on, and stays marked as in need of a rebuild.
+     * Cancels a rebuild. Cancelling a blue/green rebuild leaves the child unchanged. Cancelling a rebuild in place
+     * leaves its store incomplete: the child receives new events and stays marked as needing a rebuild.
      *
-     * @param child its name
-     * @return false if none was under way
+     * @param child the child's name
+     * @return false if no rebuild was running
      */
     boolean cancel(String child);
 
     /**
-     * Gives the history a beginning: appends one event for each row of a table that was there before the library, so that a service that
-     * runs can begin to use it. Some hundred rows and their events are one transaction each, with the place in the table: whoever was
-     * killed does it again, and it goes on from there.
+     * Appends one event for each row of a table that predates fanout, so that an existing service can adopt it. Each
+     * transaction commits a few hundred events together with the position in the table. After a crash, call this method
+     * again to resume.
      *
-     * @param name what the import is remembered by
-     * @param rows the table
-     * @param watcher is told of the progress after each transaction, on this thread
-     * @return how far it is at the end: through
-     * @throws Exception what reading the rows threw, and whatever {@link Fanout#append} does
+     * @param name the name under which the import's position is stored
+     * @param rows reads the table
+     * @param watcher receives the progress after each transaction, on the calling thread
+     * @return the final progress
+     * @throws Exception if reading the rows or {@link Fanout#append} throws it
      */
     Progress importBaseline(String name, Baseline<T> rows, Consumer<? super Progress> watcher) throws Exception;
 
     /**
-     * Removes old events from the history, which is kept for ever otherwise. The newest event of each entity stays, and so does what is
-     * still to be delivered or is kept in a log, with what came after it. Idempotency keys go with their events.
+     * Removes old events from the history, which is otherwise kept indefinitely. Keeps each entity's newest event, and
+     * any event that awaits delivery or is still in a log, together with the events after it. Idempotency keys are
+     * removed with their events.
      *
-     * @param olderThan how old an event must be; more than {@link StreamSpec#LONGEST_RETENTION} is taken for that
-     * @param forced whether to do it although children could not be rebuilt any more; {@link Children#list()} says so from then on
-     * @return how many events were removed
-     * @throws HistoryNeededException if a child that is attached would need one of them to be rebuilt, and it is not forced
+     * @param olderThan the minimum age of a removed event; capped at {@link StreamSpec#LONGEST_RETENTION}
+     * @param forced whether to prune even if children could no longer be rebuilt; {@link Children#list()} then shows
+     *     those children
+     * @return the number of events removed
+     * @throws HistoryNeededException if an attached child would need one of the events for a rebuild and {@code forced}
+     *     is false
      * @throws IllegalArgumentException if the age is negative
      */
     long pruneHistory(Duration olderThan, boolean forced);

@@ -5,7 +5,10 @@ import dev.fanout.InstanceSpec.Start;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
-/** Says that an instance can't start where it was to: the stream has removed records that were published since then. */
+/**
+ * Thrown when an instance cannot start at the requested time because retention has removed records published since
+ * then.
+ */
 public final class RecordsRemovedException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
@@ -13,27 +16,20 @@ public final class RecordsRemovedException extends FanoutException {
     private final Instant since;
     private final Instant oldest;
 
-    /**
-     * Makes the exception.
-     *
-     * @param instance which instance
-     * @param since the moment at which it was to start
-     * @param oldest the first moment at which it can start
-     */
     private RecordsRemovedException(String instance, Instant since, Instant oldest) {
         super("instance '" + instance + "' can't start at " + since
                 + ": the stream has removed records that were published" + " since then, and holds them from " + oldest
-                + " on; start later, or fromBeginning() with what there is");
+                + " on; start later, or use fromBeginning() to read the retained records");
         this.since = since;
         this.oldest = oldest;
     }
 
     /**
-     * Refuses an instance that is to start where records are missing.
+     * Checks that an instance does not start before the retained records.
      *
      * @param instance the instance
-     * @param oldest when the oldest record was published of a partition that has removed some
-     * @throws RecordsRemovedException if records may be missing that were published since its start
+     * @param oldest the publication time of the oldest record in a partition from which records were removed
+     * @throws RecordsRemovedException if records published since the instance's start time may be missing
      */
     public static void check(InstanceSpec instance, Instant oldest) {
         if (instance.start() instanceof Start.Since start && !start.moment().isAfter(oldest)) {
@@ -41,20 +37,12 @@ public final class RecordsRemovedException extends FanoutException {
         }
     }
 
-    /**
-     * Returns the moment that was asked for.
-     *
-     * @return the moment
-     */
+    /** {@return the requested start time} */
     public Instant since() {
         return since;
     }
 
-    /**
-     * Returns the first moment at which an instance can start.
-     *
-     * @return the moment since which the stream holds everything
-     */
+    /** {@return the earliest possible start time, from which the stream holds all records} */
     public Instant oldest() {
         return oldest;
     }

@@ -6,10 +6,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * The engine's numbers, each with its default and the reason for it. Immutable; begin with {@link #defaults()}.
+ * The engine's timeouts, intervals and size limits. Immutable; start from {@link #defaults()}.
  *
- * <p>Every method that changes one throws {@link IllegalArgumentException} if a duration or size is not positive, a duration is
- * over a year, or the lease is shorter than three heartbeats.
+ * <p>Each setter returns a copy. It throws {@link IllegalArgumentException} if a duration or size is not positive, a
+ * duration is over a year, or the lease is shorter than three heartbeat intervals.
  */
 public final class Settings implements Cloneable {
 
@@ -72,8 +72,8 @@ public final class Settings implements Cloneable {
     }
 
     /**
-     * {@return how often the relay looks without being woken. A backstop: it bounds recovery after a lost wake, not
-     * latency. Default 1 s: an idle engine stays under three statements a second}
+     * {@return how often the relay polls without being woken} This bounds the delay after a lost notification and does
+     * not affect normal latency. The default is 1 second, which keeps an idle engine under three statements per second.
      */
     public Duration pollInterval() {
         return pollInterval;
@@ -83,15 +83,15 @@ public final class Settings implements Cloneable {
      * Sets {@link #pollInterval()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings pollInterval(Duration value) {
         return with(copy -> copy.pollInterval = Bounds.positive("pollInterval", value));
     }
 
     /**
-     * {@return how long the relay keeps polling by itself after the last row, before it asks to be woken again.
-     * Default 100 ms: longer than the pause between two appends of a busy application}
+     * {@return how long the relay keeps polling after the last event before it waits for notifications again} The
+     * default is 100 ms, which exceeds the gap between two appends of a busy application.
      */
     public Duration awakeFor() {
         return awakeFor;
@@ -101,15 +101,13 @@ public final class Settings implements Cloneable {
      * Sets {@link #awakeFor()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings awakeFor(Duration value) {
         return with(copy -> copy.awakeFor = Bounds.positive("awakeFor", value));
     }
 
-    /**
-     * {@return when an append notifies. Default {@link WakeMode#ADAPTIVE}}
-     */
+    /** {@return when an append notifies the relay} The default is {@link WakeMode#ADAPTIVE}. */
     public WakeMode wakeMode() {
         return wakeMode;
     }
@@ -118,15 +116,13 @@ public final class Settings implements Cloneable {
      * Sets {@link #wakeMode()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings wakeMode(WakeMode value) {
         return with(copy -> copy.wakeMode = Objects.requireNonNull(value, "wakeMode"));
     }
 
-    /**
-     * {@return how often a node compares what it should run with what it runs. Default 1 s}
-     */
+    /** {@return how often a node compares its assigned work with its running workers} The default is 1 second. */
     public Duration reconcileInterval() {
         return reconcileInterval;
     }
@@ -135,15 +131,13 @@ public final class Settings implements Cloneable {
      * Sets {@link #reconcileInterval()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings reconcileInterval(Duration value) {
         return with(copy -> copy.reconcileInterval = Bounds.positive("reconcileInterval", value));
     }
 
-    /**
-     * {@return how often a node raises its counter. Default 2 s: five chances within a lease}
-     */
+    /** {@return how often a node sends a heartbeat} The default is 2 seconds, or five heartbeats per lease. */
     public Duration heartbeatInterval() {
         return heartbeatInterval;
     }
@@ -152,15 +146,16 @@ public final class Settings implements Cloneable {
      * Sets {@link #heartbeatInterval()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings heartbeatInterval(Duration value) {
         return with(copy -> copy.heartbeatInterval = Bounds.positive("heartbeatInterval", value));
     }
 
     /**
-     * {@return how long this node's counter must stand still before others take it for dead; nodes need not agree on it. Default
-     * 10 s: longer than a full garbage collection or a network hiccup, short enough for people. From 100 ms to a day}
+     * {@return how long this node may miss heartbeats before other nodes consider it dead} Nodes may use different
+     * values, from 100 ms to a day. The default is 10 seconds, which outlasts a full garbage collection or a brief
+     * network failure.
      */
     public Duration leaseLength() {
         return leaseLength;
@@ -170,15 +165,15 @@ public final class Settings implements Cloneable {
      * Sets {@link #leaseLength()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings leaseLength(Duration value) {
         return with(copy -> copy.leaseLength = Bounds.positive("leaseLength", value));
     }
 
     /**
-     * {@return how many records a relay publishes, or a cursor reads, at a time. Default 4096: larger ones gain
-     * nothing}
+     * {@return the maximum number of records in a batch that a relay publishes or a cursor reads} The default is 4096;
+     * larger batches are no faster.
      */
     public int slabRecords() {
         return slabRecords;
@@ -188,14 +183,15 @@ public final class Settings implements Cloneable {
      * Sets {@link #slabRecords()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings slabRecords(int value) {
         return with(copy -> copy.slabRecords = Bounds.positive("slabRecords", value));
     }
 
     /**
-     * {@return how many bytes of payload a slab holds; a record over it travels alone. Default 4 MiB}
+     * {@return the maximum payload bytes in a batch that a relay publishes or a cursor reads} A larger record forms a
+     * batch by itself. The default is 4 MiB.
      */
     public int slabBytes() {
         return slabBytes;
@@ -205,15 +201,15 @@ public final class Settings implements Cloneable {
      * Sets {@link #slabBytes()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings slabBytes(int value) {
         return with(copy -> copy.slabBytes = Bounds.positive("slabBytes", value));
     }
 
     /**
-     * {@return how long a busy cursor may wait to fatten a slab that is far from full. Default 25 ms; an idle cursor
-     * never waits}
+     * {@return how long a busy cursor may wait for more records when its batch is far from full} An idle cursor never
+     * waits. The default is 25 ms.
      */
     public Duration linger() {
         return linger;
@@ -223,14 +219,14 @@ public final class Settings implements Cloneable {
      * Sets {@link #linger()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings linger(Duration value) {
         return with(copy -> copy.linger = value);
     }
 
     /**
-     * {@return the first pause after a failure; it doubles, with jitter. Default 1 s}
+     * {@return the delay before the first retry} It doubles with each failure, with jitter. The default is 1 second.
      */
     public Duration retryBackoff() {
         return retryBackoff;
@@ -240,15 +236,13 @@ public final class Settings implements Cloneable {
      * Sets {@link #retryBackoff()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings retryBackoff(Duration value) {
         return with(copy -> copy.retryBackoff = Bounds.positive("retryBackoff", value));
     }
 
-    /**
-     * {@return the longest pause after failures. Default 1 minute}
-     */
+    /** {@return the maximum delay between retries} The default is 1 minute. */
     public Duration retryBackoffCap() {
         return retryBackoffCap;
     }
@@ -257,16 +251,16 @@ public final class Settings implements Cloneable {
      * Sets {@link #retryBackoffCap()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings retryBackoffCap(Duration value) {
         return with(copy -> copy.retryBackoffCap = Bounds.positive("retryBackoffCap", value));
     }
 
     /**
-     * {@return the largest payload with its headers, and the largest state, in bytes of UTF-8 as they are read: numbers
-     * without exponent, a blank after each comma and colon. Default 1 MiB: larger facts belong in an object store, with
-     * their address in the event}
+     * {@return the maximum size of a payload with its headers, and of a state} The size is the UTF-8 length as read
+     * from the database: numbers have no exponent, and a space follows each comma and colon. The default is 1 MiB. Keep
+     * larger data in an object store and put its address in the event.
      */
     public int payloadBytes() {
         return payloadBytes;
@@ -276,7 +270,7 @@ public final class Settings implements Cloneable {
      * Sets {@link #payloadBytes()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings payloadBytes(int value) {
         return with(copy -> copy.payloadBytes = Bounds.positive("payloadBytes", value));
@@ -296,15 +290,15 @@ public final class Settings implements Cloneable {
      * Sets {@link #batchBytes()}. Lower it where many threads append large batches at the same time.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings batchBytes(long value) {
         return with(copy -> copy.batchBytes = Bounds.positive("batchBytes", value));
     }
 
     /**
-     * {@return how long one call of a projection or of a filter function may take before it is interrupted and counts as failed. Default 1
-     * minute: the engine hands over no more events at a time than took about a second lately}
+     * {@return how long one call of a projection or filter function may take before it is interrupted and counts as
+     * failed} The default is 1 minute. The engine sizes batches so that a call takes about a second.
      */
     public Duration handlerTimeout() {
         return handlerTimeout;
@@ -314,15 +308,15 @@ public final class Settings implements Cloneable {
      * Sets {@link #handlerTimeout()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings handlerTimeout(Duration value) {
         return with(copy -> copy.handlerTimeout = Bounds.positive("handlerTimeout", value));
     }
 
     /**
-     * {@return how often an event is tried that fails while others succeed, before its entity is set aside. Default 5:
-     * some 15 seconds with the default back-off, longer than most hiccups}
+     * {@return how many times an event may fail, while other events succeed, before its entity is parked} The default
+     * is 5, which takes about 15 seconds with the default backoff and outlasts most transient failures.
      */
     public int attempts() {
         return attempts;
@@ -332,16 +326,16 @@ public final class Settings implements Cloneable {
      * Sets {@link #attempts()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings attempts(int value) {
         return with(copy -> copy.attempts = Bounds.positive("attempts", value));
     }
 
     /**
-     * {@return how long an event may keep failing on a child that has nothing else to deliver, so that nobody can tell
-     * a broken event from a broken store, before its entity is set aside. Default 15 minutes: longer than most
-     * outages}
+     * {@return how long an event may keep failing before its entity is parked, if the child has no other events to
+     * deliver} Without other events, fanout cannot distinguish a poison event from an outage of the store. The default
+     * is 15 minutes, which outlasts most outages.
      */
     public Duration undecidedFor() {
         return undecidedFor;
@@ -351,15 +345,15 @@ public final class Settings implements Cloneable {
      * Sets {@link #undecidedFor()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings undecidedFor(Duration value) {
         return with(copy -> copy.undecidedFor = Bounds.positive("undecidedFor", value));
     }
 
     /**
-     * {@return how long published records are kept for children that fall behind, where the stream does not say
-     * itself. Default 7 days: longer than a weekend and the people who come back from it}
+     * {@return how long published records are kept if the stream declares no retention} The default is 7 days, which
+     * leaves time to fix a child that fails over a weekend.
      */
     public Duration streamRetention() {
         return streamRetention;
@@ -369,39 +363,41 @@ public final class Settings implements Cloneable {
      * Sets {@link #streamRetention()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings streamRetention(Duration value) {
         return with(copy -> copy.streamRetention = Bounds.positive("streamRetention", value));
     }
 
     /**
-     * {@return the shortest time for which a stream may be declared to keep its records; one with delayed children keeps them
-     * an hour longer than the longest delay, whatever this says. Default 1 hour: a child that is being redeployed, or whose
-     * store restarts, must not lose records, nor must anybody by a unit mistaken}
+     * {@return the minimum retention that a stream may declare} Regardless of this setting, a stream keeps its records
+     * for an hour more than the longest delay of its children. The default is 1 hour, so that a redeployment, a store
+     * restart or a mistaken time unit does not lose records.
      */
     public Duration retentionFloor() {
         return retentionFloor;
     }
 
     /**
-     * Sets {@link #retentionFloor()}. For tests; in production a lower one trades a little disk for loss.
+     * Sets {@link #retentionFloor()}. Intended for tests: in production, a lower value saves little disk space and
+     * risks losing records.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings retentionFloor(Duration value) {
         return with(copy -> copy.retentionFloor = Bounds.positive("retentionFloor", value));
     }
 
     /**
-     * {@return how many bytes of records a node keeps in memory, whatever the number of children. Default 256 MiB: sixty cursors
-     * have whole slabs.
+     * {@return how many bytes of records a node keeps in memory, for all children together} The default is 256 MiB,
+     * enough for 60 cursors with full batches.
      *
-     * <p>A sixteenth is for what its relay has published and what several cursors read. The rest is divided evenly among all
-     * partitions of the children that it can run; where a share is less than {@link #slabBytes()}, slabs are that much smaller. A
-     * cursor holds one slab, and up to four while it looks past failing entities or a tenant's backlog. Not counted are a lone
-     * record over the share, the cause that each failing entity is held for, and what projections make of their events}
+     * <p>One sixteenth caches records that the node's relay published or that several cursors read. The rest is divided
+     * evenly among all partitions of the children that the node can run. If a share is less than {@link #slabBytes()},
+     * batches shrink to fit. A cursor holds one batch, or up to four while it reads ahead of failing entities or a
+     * tenant's backlog. The limit excludes a single record larger than the share, the failure causes of entities in
+     * retry backoff, and memory that projections allocate.
      */
     public long memoryBytes() {
         return memoryBytes;
@@ -411,7 +407,7 @@ public final class Settings implements Cloneable {
      * Sets {@link #memoryBytes()}.
      *
      * @param value the new value
-     * @return the settings with it
+     * @return a copy with the new value
      */
     public Settings memoryBytes(long value) {
         return with(copy -> copy.memoryBytes = Bounds.positive("memoryBytes", value));

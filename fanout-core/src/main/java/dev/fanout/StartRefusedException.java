@@ -4,16 +4,16 @@ package dev.fanout;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says that the engine does not come up with these declarations on this database: settings that differ from the stored
- * ones, a limit exceeded, a database that is too old or a standby, missing rights. Waiting does not help; the message
- * names the rule, the values and the remedy.
+ * Thrown when the engine cannot use the given declarations with this database. Causes include settings that differ from
+ * the stored ones, an exceeded limit, a database that is too old or is a standby, and missing privileges. Retrying does
+ * not help. The message gives the rule, the values and the remedy.
  */
 public final class StartRefusedException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param message the rule, the values and the remedy
      */
@@ -22,10 +22,10 @@ public final class StartRefusedException extends FanoutException {
     }
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param message the rule, the values and the remedy
-     * @param cause what it follows from, or null
+     * @param cause the cause, or null
      */
     public StartRefusedException(String message, @Nullable Throwable cause) {
         super(message, cause);

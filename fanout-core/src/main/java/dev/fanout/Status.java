@@ -9,16 +9,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How far everything is, at one moment: the distance between the primary and each derived store as a number, and what it means.
+ * A snapshot of the lag between the primary and each derived store.
  *
- * @param lanes each lane, from the commit to the stream
- * @param children each partition of each attached child that this process can run, from the stream to the child
- * @param historyFrom if history was pruned: the time before which events are gone, so that a {@linkplain Rebuilds rebuild} may lack them.
- *     {@link Children#list()} says whose
- * @param deaf whether this process has been unable to listen for longer than {@link LagLimits#late()} although the database answers; it
- *     finds events by polling meanwhile
- * @param otherChildren each partition of the remaining attached children: those that this process does not declare, and the new
- *     generations of blue/green rebuilds
+ * @param lanes the lag of each lane, from commit to publication
+ * @param children the lag, from publication to effect, of each partition of each attached child that this process can
+ *     run
+ * @param historyFrom the time before which history was pruned, if it was; a {@linkplain Rebuilds rebuild} may lack
+ *     those events. {@link Children#list()} shows the affected children
+ * @param deaf whether this process has had no LISTEN connection for longer than {@link LagLimits#late()} although the
+ *     database responds; it polls for events meanwhile
+ * @param otherChildren each partition of the remaining attached children: those that this process does not declare, and
+ *     the new generations of blue/green rebuilds
  */
 public record Status(
         List<Lane> lanes,
@@ -27,57 +28,60 @@ public record Status(
         boolean deaf,
         List<Child> otherChildren) {
 
-    /** What a lag means, by its size and by its direction. */
+    /** Classifies a lag by its age and trend. */
     public enum State {
-        /** Nothing is late. */
+        /** No event is late. */
         OK,
-        /** Something is late, and gets less: it passes by itself. */
+        /** Events are late, but the lag is shrinking or has not yet exceeded {@link LagLimits#stuck()}. */
         BURST,
-        /** Something is late and does not get less, or nobody is there to work on it: it takes a person. */
+        /** Events are late and the lag is not shrinking, or no node is processing them. An operator should act. */
         STUCK
     }
 
     /**
-     * A lag.
+     * The backlog of a lane or of a child's partition.
      *
-     * @param events how many events wait that could go on; for a child with a delay, those that are due
-     * @param age how late the oldest of them is; zero if there are none
-     * @param state what it means
+     * @param events the number of waiting events; for a delayed child, only those that are due
+     * @param age how late the oldest waiting event is; zero if there is none
+     * @param state the classification
      */
     public record Lag(long events, Duration age, State state) {}
 
     /**
-     * One lane.
+     * The status of one lane.
      *
-     * @param lane its number
-     * @param lag what is committed and not published. Its number of events is exact up to 1,000, and at least the true one above
-     * @param silence how long ago a relay last looked, whether or not there was anything to publish; empty if no node has one
-     * @param asleep what the last event waited until a relay looked, the rest of its transaction included
-     * @param relay what the last event took from there until it was published
+     * @param lane the lane's number
+     * @param lag the committed events that are not yet published. The count is exact up to 1,000, and an upper bound
+     *     above that
+     * @param silence the time since a relay last polled, with or without finding events; empty if no node runs the
+     *     relay
+     * @param asleep the time from the last event's append to the relay's poll, including the rest of its transaction
+     * @param relay the time from that poll to the event's publication
      */
     public record Lane(int lane, Lag lag, Optional<Duration> silence, Duration asleep, Duration relay) {}
 
     /**
-     * One child in one partition.
+     * The status of one child in one partition.
      *
      * @param child the child's name
      * @param partition the partition of its stream
-     * @param head the position behind the last published record
+     * @param head the position after the last published record
      * @param position the next position that the child will examine
-     * @param applied how many events took effect since the attachment
-     * @param gated how many were not newer than what had been applied
-     * @param skipped how many the projection skipped
-     * @param filtered how many the child's filter kept out
-     * @param parked how many are set aside at the moment; those of a rebuild are counted up to 10,000
-     * @param discarded how many were set aside and given up
-     * @param lost how many were not in the log any more
-     * @param needsRebuild whether the child, in any partition, missed records since its attachment, may hold what the database has
-     *     lost in a restore, or was found by a drill to differ from its history
-     * @param lag what is published, due, and not examined; and, while a rebuild in place has yet to fill the partition, its share of what
-     *     is left of the history, which is as late as the rebuild is old
-     * @param apply what the last event took from its publication, or from when it was due, until it was acknowledged
-     * @param failure what failed last, whether or not it has succeeded since
-     * @param drill what the last drill of the child has come to, in all its partitions; empty if it never had one, or was rebuilt since
+     * @param applied the number of events applied since the child was attached
+     * @param gated the number dropped because they were not newer than the last applied version
+     * @param skipped the number that the projection skipped
+     * @param filtered the number that the child's filter excluded
+     * @param parked the number currently parked; those of a rebuild are counted up to 10,000
+     * @param discarded the number of parked events that were discarded
+     * @param lost the number that were removed from the log before the child read them
+     * @param needsRebuild whether the child, in any partition, has missed records since it was attached, may hold
+     *     events lost in a database restore, or failed a drill
+     * @param lag the records that are published, due and not yet examined. During a rebuild in place it includes this
+     *     partition's share of the remaining history, whose age is that of the rebuild
+     * @param apply the time from the last event's publication, or from its due time, to its acknowledgement
+     * @param failure the most recent failure, even if a retry has since succeeded
+     * @param drill the result of the child's last drill, for all partitions; empty if it has had none since its last
+     *     rebuild
      */
     public record Child(
             String child,
@@ -97,47 +101,39 @@ public record Status(
             Optional<Failure> failure,
             Optional<Drill> drill) {
 
-        /**
-         * Returns the distance behind the stream.
-         *
-         * @return how many published records the child has not examined, due or not
-         */
+        /** {@return the number of published records that the child has not examined, whether due or not} */
         public long pending() {
             return Math.max(0, head - position);
         }
     }
 
     /**
-     * A delivery that failed.
+     * A failed delivery.
      *
-     * @param at when, by the database's clock
-     * @param cause what was said of it
+     * @param at the time of the failure, by the database's clock
+     * @param cause a description of the failure
      */
     public record Failure(Instant at, String cause) {}
 
     /**
-     * A drill that has ended.
+     * A finished drill.
      *
-     * @param at when, by the database's clock
-     * @param difference what was found to differ; empty if the child's store is what its history says
+     * @param at the end time, by the database's clock
+     * @param difference a description of the difference found; empty if the child's store matches its history
      */
     public record Drill(Instant at, Optional<String> difference) {}
 
     /**
-     * What the last events took from append to effect, term by term. Each is that of the slowest lane or child: an event is everywhere
-     * when the slowest child has it.
+     * The latency of the most recent events from append to effect, by stage. Each value is that of the slowest lane or
+     * child.
      *
-     * @param asleep until a relay looked
-     * @param relay until it was published
-     * @param apply until it was acknowledged
+     * @param asleep the time from the append to the relay's poll
+     * @param relay the time from the poll to publication
+     * @param apply the time from publication to acknowledgement
      */
     public record Latency(Duration asleep, Duration relay, Duration apply) {
 
-        /**
-         * Returns all of it.
-         *
-         * @return the sum of the terms
-         */
+        /** {@return the sum of the three stages} */
         public Duration total() {
             return asleep.plus(relay).plus(apply);
         }
@@ -172,18 +168,19 @@ public record Status(
     }
 
     /**
-     * Returns how many events wait in the outbox.
+     * Returns the number of events in the outbox.
      *
-     * @return how many are committed and not yet published, exact up to 1,000 in each lane
+     * @return the number of committed, unpublished events; exact up to 1,000 in each lane
      */
     public long waiting() {
         return lanes.stream().mapToLong(lane -> lane.lag().events()).sum();
     }
 
     /**
-     * Returns whether nothing waits anywhere.
+     * Returns whether there is no backlog.
      *
-     * @return true if the outbox is empty, every child is at its stream's head, and none is being filled in place
+     * @return true if the outbox is empty, and each of {@link #children()} is at its stream's head and not being
+     *     rebuilt in place
      */
     public boolean isDrained() {
         return waiting() == 0
@@ -192,11 +189,12 @@ public record Status(
     }
 
     /**
-     * Returns whether everything moves that has reason to: no lag is stuck, each lane has a relay that polls, and this process is not
-     * {@link #deaf()}. This covers {@linkplain #allChildren() all children}. A child that no live node has been able to run for
-     * the length of a lease is stuck, even if no event waits for it.
+     * Returns whether delivery is making progress: no lag is stuck, each lane has a relay that polls, and this process
+     * has not {@linkplain #deaf() lost its LISTEN connection}. This covers {@linkplain #allChildren() all children}. A
+     * child that no live node has been able to run for the length of a lease is stuck, even if no event waits for it.
      *
-     * @return true if nothing stands still. What is parked or lost, and who needs a rebuild, is told by each {@link Child}
+     * @return true if nothing is stuck. Parked events, lost records and needed rebuilds are reported separately by each
+     *     {@link Child}
      */
     public boolean isHealthy() {
         return !deaf
@@ -206,11 +204,7 @@ public record Status(
                         .noneMatch(lag -> lag.state() == State.STUCK);
     }
 
-    /**
-     * Returns what the last events took.
-     *
-     * @return the latency in its terms
-     */
+    /** {@return the latency of the most recent events, by stage} */
     public Latency latency() {
         Optional<Lane> slowest =
                 lanes.stream().max(Comparator.comparing(lane -> lane.asleep().plus(lane.relay())));

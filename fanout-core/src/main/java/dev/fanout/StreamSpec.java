@@ -9,18 +9,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Declares a stream: which entity types it carries, and in how many partitions. Immutable.
+ * Declares a stream: its entity types, partitions, lane and retention. Immutable.
  *
- * <p>What is declared is stored at the first start and fixed from then on: a process that declares it otherwise is
- * refused, with both values, since two processes that disagree would put one entity in two partitions. Only the retention may
- * change: one that is declared replaces the stored one.
+ * <p>The declaration is stored at the first start and is then fixed, because two processes that disagree could put one
+ * entity in two partitions. A process with a different declaration fails to start, and the error shows both values.
+ * Only the retention can change: a declared retention replaces the stored one.
  *
  * @param name the stream's name
- * @param entityTypes the types whose appends go here unless they name their streams themselves; may be empty
- * @param partitions how many slices, 1 to 1024; order holds within one, and children work on as many at once
- * @param partitioner how an entity finds its partition
- * @param lane the share of the outbox that its events go through, 0 to 7; each lane has a relay of its own
- * @param retention how long published records are kept; null for what is stored, or else {@link Settings#streamRetention()}
+ * @param entityTypes the entity types whose appends go to this stream unless they name their own streams; may be empty
+ * @param partitions the number of partitions, 1 to 1024; each is ordered, and a child processes them in parallel
+ * @param partitioner the function that maps an entity to a partition
+ * @param lane the outbox shard for this stream's events, 0 to 7; each lane has its own relay
+ * @param retention how long published records are kept; null for the stored value or, if there is none, {@link
+ *     Settings#streamRetention()}
  */
 public record StreamSpec(
         String name,
@@ -31,15 +32,15 @@ public record StreamSpec(
         @Nullable Duration retention) {
 
     /**
-     * How an entity finds its partition. It sees tenant, type and id and nothing else, so that an entity never spans two
-     * partitions, however its events differ. What it computes can never change: it is named in what is stored.
+     * Maps an entity to a partition. It uses only tenant, type and id, so all events of an entity go to one partition.
+     * Its name is stored with the stream, so its hash function must never change.
      */
     public enum Partitioner {
-        /** By tenant, type and id: entities spread evenly. Order holds for each entity. */
+        /** Hashes tenant, type and id, which spreads entities evenly. Events are ordered per entity. */
         ENTITY("entity-1"),
         /**
-         * By tenant alone: all of a tenant's events are in one partition, in one order, and numbered in it ({@link
-         * Event#tenantSequence()}). Publishing takes about twice as long.
+         * Hashes only the tenant. A tenant's events share one partition and one order, and are numbered by {@link
+         * Event#tenantSequence()}. Publishing takes about twice as long.
          */
         TENANT("tenant-1");
 
@@ -50,7 +51,7 @@ public record StreamSpec(
         }
 
         /**
-         * Returns the name that is stored.
+         * Returns its stored name.
          *
          * @return the name, with the version of the hash
          */
@@ -59,7 +60,7 @@ public record StreamSpec(
         }
 
         /**
-         * Finds a partitioner by the name that is stored.
+         * Finds a partitioner by its stored name.
          *
          * @param name the name
          * @return the partitioner
@@ -76,7 +77,7 @@ public record StreamSpec(
         }
     }
 
-    /** The longest retention, a century: what is to be kept for ever says this. */
+    /** The maximum retention, 100 years. Use it to keep records indefinitely. */
     public static final Duration LONGEST_RETENTION = Duration.ofDays(36_500);
 
     private static final int MAX_PARTITIONS = 1024;
@@ -113,7 +114,7 @@ public record StreamSpec(
     }
 
     /**
-     * Begins a declaration: no entity types, one partition, lane 0.
+     * Creates a declaration with no entity types, one partition and lane 0.
      *
      * @param name the stream's name
      * @return the declaration
@@ -150,9 +151,9 @@ public record StreamSpec(
     }
 
     /**
-     * Sets how an entity finds its partition.
+     * Sets the partitioner.
      *
-     * @param how by entity, which is the default, or by tenant
+     * @param how by entity (the default) or by tenant
      * @return the declaration
      */
     public StreamSpec partitioner(Partitioner how) {
@@ -160,9 +161,9 @@ public record StreamSpec(
     }
 
     /**
-     * Sets the lane. One relay publishes a lane, so streams on different lanes are published at the same time, on different
-     * nodes where there are several, and none waits behind another's burst. Default 0: one relay moves tens of thousands of
-     * events a second, and each further lane that is used costs a poll a second.
+     * Sets the lane. Each lane has one relay, so streams on different lanes are published in parallel, on different
+     * nodes if there are several, and a burst in one lane does not delay another. The default is 0. One relay publishes
+     * tens of thousands of events per second, and each additional lane costs one poll per second.
      *
      * @param number 0 to 7
      * @return the declaration
@@ -173,13 +174,14 @@ public record StreamSpec(
     }
 
     /**
-     * Sets how long published records are kept for children that fall behind: at least an hour longer than the longest delay of
-     * the stream's children. A child that stands still for longer loses what is removed before it, which is counted. Events
-     * themselves are history and stay. {@link #LONGEST_RETENTION} is for ever.
+     * Sets how long published records are kept for children that fall behind. It must be at least an hour more than the
+     * longest delay of the stream's children. A child that falls further behind loses the removed records, and fanout
+     * counts them. The events stay in the history. Use {@link #LONGEST_RETENTION} to keep records indefinitely.
      *
-     * @param time how long, at least {@link Settings#retentionFloor()}, which is checked when the engine is built
+     * @param time the retention, at least {@link Settings#retentionFloor()}; that minimum is checked when the engine is
+     *     built
      * @return the declaration
-     * @throws IllegalArgumentException if it is not positive, or over {@link #LONGEST_RETENTION}
+     * @throws IllegalArgumentException if the retention is not positive or exceeds {@link #LONGEST_RETENTION}
      */
     public StreamSpec retention(Duration time) {
         return new StreamSpec(

@@ -16,18 +16,18 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Appends as text that a client carries. It names the first and the last event by their identity and not by the version alone: the version of an
- * append that was rolled back is given to the next one.
+ * Encodes and decodes append tokens. A token holds the ids of the first and last event as well as their versions,
+ * because the versions of a rolled-back append are reused.
  */
 final class Tokens {
 
-    /** The first byte. Another layout gets another, and is unknown to whoever does not have it. */
+    /** The format version, in the first byte. A token with another version is treated as malformed. */
     private static final int LAYOUT = 1;
 
-    /** Far above what names can be, and nothing to a server that a stranger sends it to. */
+    /** The maximum token length: far above any valid token, and cheap to decode from an untrusted client. */
     private static final int LONGEST = 8_192;
 
-    /** Each event between the first and the last may have to be read. A token of more is answered by the primary. */
+    /** The maximum version span, because each event in it may have to be read. A wider token selects the primary. */
     private static final int WIDEST = 1_000;
 
     private Tokens() {}
@@ -49,18 +49,18 @@ final class Tokens {
             out.writeUTF(entity.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : entity.tenant());
             out.writeUTF(entity.type());
             out.writeUTF(entity.id());
-            // how many: a token that was cut off must not be one of an append to fewer streams
+            // The count keeps a truncated token from decoding as an append to fewer streams.
             writeNumber(out, appended.streams().size());
             for (String stream : appended.streams().stream().sorted().toList()) {
                 out.writeUTF(stream);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("memory is written to", e);
+            throw new UncheckedIOException("writing to a byte array failed", e);
         }
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
     }
 
-    /** Reads what a client sent, which may be anything; empty for what is none. */
+    /** Decodes untrusted input; returns empty if it is not a valid token. */
     static Optional<Appended> read(String token) {
         if (token.length() > LONGEST) {
             return Optional.empty();
@@ -94,7 +94,7 @@ final class Tokens {
         return new Appended.Id(new UUID(in.readLong(), in.readLong()), readNumber(in));
     }
 
-    /** Seven bits a byte, the lowest first: most versions are small. */
+    /** Writes a varint: seven bits per byte, least significant first. */
     private static void writeNumber(DataOutputStream out, long number) throws IOException {
         long left = number;
         for (; left > 0x7f; left >>>= 7) {
@@ -112,6 +112,6 @@ final class Tokens {
                 return number;
             }
         }
-        throw new IOException("a number without an end");
+        throw new IOException("unterminated varint");
     }
 }

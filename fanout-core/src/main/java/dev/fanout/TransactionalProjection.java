@@ -7,35 +7,38 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Copies events into derived rows of the same database, in the transaction that also moves the cursor: exactly once.
+ * Writes events to derived tables in the primary database. The writes share a transaction with the cursor update, so
+ * each event takes effect exactly once.
  *
- * <p>A slab is one transaction. Whatever is not acknowledged rolls it back whole, and it is delivered again.
+ * <p>Each batch is one transaction. If any event is not acknowledged, the whole batch is rolled back and delivered
+ * again.
  *
- * @param <T> the transaction handle of the store, {@code java.sql.Connection} for PostgreSQL
+ * @param <T> the store's transaction handle, {@code java.sql.Connection} for PostgreSQL
  */
 @FunctionalInterface
 public interface TransactionalProjection<T> {
 
     /**
-     * Writes the event's effect within the transaction.
+     * Applies an event in the delivery's transaction.
      *
-     * @param event the event, newer than all that this projection applied of its entity
-     * @param tx the delivery's own transaction, which ends with the delivery. For PostgreSQL a connection that refuses
-     *     {@code commit()}, {@code rollback()}, {@code setAutoCommit(..)} and {@code close()}; savepoints are yours, and
-     *     {@code unwrap} reaches the driver (for COPY). Ending the transaction past them, by a statement of SQL, is lost work
-     * @return what became of it
-     * @throws Exception if it failed; the transaction is then rolled back
+     * @param event the event, newer than every event of its entity that this projection has applied
+     * @param tx the transaction, valid only during this delivery. For PostgreSQL it is a connection that rejects {@code
+     *     commit()}, {@code rollback()}, {@code setAutoCommit(..)} and {@code close()}. Savepoints are allowed, and
+     *     {@code unwrap} returns the driver's connection (for COPY). Do not end the transaction with an SQL statement:
+     *     that loses its work
+     * @return the outcome
+     * @throws Exception on failure; the transaction is rolled back
      */
     Outcome apply(Event event, T tx) throws Exception;
 
     /**
-     * Takes a slab of events at once, in order. Override it to write in bulk; by default the events are applied one
-     * after another, and a transaction handle that is {@link Flushable} is flushed after each.
+     * Applies a batch of events in order. Override this method to write in bulk. The default applies the events one by
+     * one, and flushes a {@link Flushable} transaction handle after each.
      *
-     * @param slab the events in log order, at least one
-     * @param tx the delivery's own transaction
-     * @return one outcome per event; fewer, or one that is not acknowledged, rolls the transaction back
-     * @throws Exception if it failed; the transaction is then rolled back
+     * @param slab the batch in log order, never empty
+     * @param tx the delivery's transaction
+     * @return one outcome per event; a missing or unacknowledged outcome rolls the transaction back
+     * @throws Exception on failure; the transaction is rolled back
      */
     default List<Outcome> apply(List<Event> slab, T tx) throws Exception {
         List<Outcome> outcomes = new ArrayList<>(slab.size());
@@ -54,12 +57,12 @@ public interface TransactionalProjection<T> {
     }
 
     /**
-     * Empties the derived rows, so that they can be filled again from history.
+     * Deletes the derived rows before a rebuild in place. The default throws {@link FanoutException}.
      *
-     * @param tx the transaction to do it in
-     * @throws Exception if they could not be emptied
+     * @param tx the transaction to use
+     * @throws Exception if the rows cannot be deleted
      */
     default void reset(T tx) throws Exception {
-        throw new FanoutException(getClass().getName() + " does not say how its rows are emptied: override reset(tx)");
+        throw new FanoutException(getClass().getName() + " cannot delete its rows: override reset(tx)");
     }
 }

@@ -3,7 +3,7 @@ package dev.fanout;
 
 import java.util.List;
 
-/** Says that there is no child of a name. */
+/** Thrown when no child has the given name. */
 public final class UnknownChildException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
@@ -12,10 +12,10 @@ public final class UnknownChildException extends FanoutException {
     private final transient List<String> known;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param child the name
-     * @param known the names that there are
+     * @param known the names of the known children
      * @param remedy what to do
      */
     public UnknownChildException(String child, List<String> known, String remedy) {
@@ -24,17 +24,13 @@ public final class UnknownChildException extends FanoutException {
         this.known = List.copyOf(known);
     }
 
-    /**
-     * Returns the name that is not known.
-     *
-     * @return the name
-     */
+    /** {@return the unknown name} */
     public String child() {
         return child;
     }
 
     /**
-     * Returns the names that there are.
+     * Returns the names of the known children.
      *
      * @return the names; null only after the exception was serialized
      */

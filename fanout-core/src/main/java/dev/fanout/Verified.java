@@ -6,13 +6,14 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A part of a comparison of a derived store with the primary.
+ * One page of the comparison between a derived store and the primary.
  *
- * @param compared how many entities were compared
- * @param mismatches those that differ
- * @param next where to go on; empty at the end
- * @param needsRebuild whether the child may have missed events: it is marked as in need of a {@linkplain Rebuilds rebuild}, or was attached
- *     behind some and has not been rebuilt since. What the store lacks for that reason is not among the mismatches: the child was never given it
+ * @param compared the number of entities compared
+ * @param mismatches the entities that differ
+ * @param next the position of the next page; empty at the end
+ * @param needsRebuild whether the child may have missed events: it is marked as needing a {@linkplain Rebuilds
+ *     rebuild}, or it was attached after some were published and has not been rebuilt. Events that the child never
+ *     received are not reported as mismatches
  */
 public record Verified(int compared, List<Mismatch> mismatches, Optional<String> next, boolean needsRebuild) {
 
@@ -22,17 +23,17 @@ public record Verified(int compared, List<Mismatch> mismatches, Optional<String>
         MISSING,
         /** The store holds an older version than the child has applied. */
         STALE,
-        /** The store holds an entity that the primary has never had. */
+        /** The store holds an entity that does not exist in the primary. */
         EXCESS,
-        /** The store holds a version that the primary has not: of a restored primary, or somebody else's. */
+        /** The store holds a newer version than the primary, after a restore or a write by another system. */
         AHEAD
     }
 
     /**
      * An entity that differs.
      *
-     * @param kind how
-     * @param entity which entity
+     * @param kind the kind of difference
+     * @param entity the entity
      * @param held the version that the store holds, 0 for none
      * @param applied the version that the child has applied, 0 for none
      */

@@ -4,11 +4,10 @@ package dev.fanout;
 import java.util.Objects;
 
 /**
- * Says that an append expected another version than the entity has. Nothing of the append, nor of the batch that it
- * was part of, was written.
+ * Thrown when an entity does not have the version that an append expects. Nothing in the append's batch was written.
  *
- * <p>With plain JDBC, roll the transaction back: it may already hold statements that were decided on the stale version.
- * Then read again and try again.
+ * <p>With plain JDBC, roll the transaction back, because its earlier statements may be based on the stale version. Then
+ * read the entity again and retry.
  */
 public final class VersionConflictException extends FanoutException {
 
@@ -19,12 +18,12 @@ public final class VersionConflictException extends FanoutException {
     private final long actual;
 
     /**
-     * Makes the exception.
+     * Creates the exception.
      *
      * @param entity the entity in conflict
-     * @param expected the version that the append named
+     * @param expected the version that the append specified
      * @param actual the version that the entity has, 0 if it does not exist
-     * @param what which version it is about: {@code version} or {@code source version}
+     * @param what the kind of version: {@code version} or {@code source version}
      */
     public VersionConflictException(EntityRef entity, long expected, long actual, String what) {
         super("conflict on " + entity + ": " + describe(expected, actual, what));
@@ -57,20 +56,12 @@ public final class VersionConflictException extends FanoutException {
         return entity;
     }
 
-    /**
-     * Returns what the append named: the expected version, or its source version.
-     *
-     * @return the version expected
-     */
+    /** {@return the append's expected version or source version} */
     public long expected() {
         return expected;
     }
 
-    /**
-     * Returns what the entity has.
-     *
-     * @return the actual version, 0 if the entity does not exist
-     */
+    /** {@return the entity's actual version, or 0 if it does not exist} */
     public long actual() {
         return actual;
     }

@@ -1,15 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-/** When an append wakes the relay by NOTIFY. No mode changes what is delivered, only when. */
+/** Controls when an append wakes the relay with NOTIFY. The mode affects only latency. */
 public enum WakeMode {
 
-    /** Only while the relay sleeps. A committing NOTIFY takes a lock of the whole cluster, so busy times need none. */
+    /**
+     * Notifies only while the relay sleeps. This avoids, under load, the cluster-wide lock that a commit with NOTIFY
+     * takes.
+     */
     ADAPTIVE,
 
-    /** With every append: for measuring, or where an advisory lock can't be taken. */
+    /** Notifies on every append. Use it for measurements, or where advisory locks are unavailable. */
     ALWAYS,
 
-    /** Not at all: for XA and JTA hosts (NOTIFY forbids PREPARE TRANSACTION). The poll finds the rows. */
+    /**
+     * Never notifies, so the relay finds events by polling. Use it with XA and JTA: NOTIFY prevents PREPARE
+     * TRANSACTION.
+     */
     NEVER
 }

@@ -1,5 +1,5 @@
 /**
- * The API: what a user names. Start at {@code Fanout}.
+ * The public API of fanout, a transactional outbox for PostgreSQL. Start with {@code Fanout}.
  *
  * @serial exclude
  */
