@@ -178,7 +178,7 @@ public interface Children<T> {
     /**
      * Lists all children, including those that only other processes declare.
      *
-     * @return the children by name
+     * @return the children, ordered by name
      */
     List<Child> list();
 

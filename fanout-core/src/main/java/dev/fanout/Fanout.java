@@ -87,7 +87,7 @@ public final class Fanout<T> implements AutoCloseable {
      * <p>The engine stays open, like one that only appends. It keeps its connections, and queue consumers keep running
      * until {@link Consumer#stop} or {@link #close()}.
      *
-     * @param timeout how long running deliveries may take; zero or less waits for none
+     * @param timeout how long running deliveries may take; zero or less does not wait
      * @return whether everything ended in time. If not, the remaining deliveries are not interrupted, their leases
      *     expire, and their events may be delivered again
      * @throws IllegalStateException if a projection, filter or listener calls it; nothing was stopped

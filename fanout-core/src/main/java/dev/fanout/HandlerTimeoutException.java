@@ -47,8 +47,8 @@ public final class HandlerTimeoutException extends FanoutException {
                 limit,
                 "a transactional projection did nothing with its transaction for " + limit
                         + ", so the call counts as failed although handlerTimeout was not reached: move slow work before"
- + " the transaction or into a non-transactional projection, or raise Settings.leaseLength,"
- + " from which the idle limit is derived",
+                        + " the transaction or into a non-transactional projection, or raise Settings.leaseLength,"
+                        + " from which the idle limit is derived",
                 cause);
     }
 

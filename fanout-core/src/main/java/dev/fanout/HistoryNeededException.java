@@ -18,7 +18,7 @@ public final class HistoryNeededException extends FanoutException {
     public HistoryNeededException(Set<String> children) {
         super("history is not pruned: children " + children
                 + " would need it to be rebuilt; keep it, detach them, or force it;"
- + " children().list() then shows the time before which their history is missing");
+                + " children().list() then shows the time before which their history is missing");
         this.children = Set.copyOf(children);
     }
 

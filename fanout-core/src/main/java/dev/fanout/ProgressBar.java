@@ -33,7 +33,8 @@ public final class ProgressBar implements Consumer<Progress> {
      * @param out the terminal, such as {@link System#err}
      * @return the bar, not shown yet
      */
-    @SuppressWarnings("SystemConsoleNull") // JDK 22 to 24 may return a console without a terminal; a bar is drawn there too
+    @SuppressWarnings(
+            "SystemConsoleNull") // JDK 22 to 24 may return a console without a terminal; a bar is drawn there too
     public static ProgressBar on(PrintStream out) {
         return new ProgressBar(Objects.requireNonNull(out, "out"), System.console() != null);
     }

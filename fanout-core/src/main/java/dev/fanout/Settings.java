@@ -277,10 +277,10 @@ public final class Settings implements Cloneable {
     }
 
     /**
-     * {@return the most bytes that one call of {@code append} may hold. Payloads, headers and states count with their
-     * size as JSON, and each event with 512 bytes more, so the limit also bounds the number of events. A call with a
-     * single event is limited by {@link #payloadBytes()} alone. Default: a fifth of the JVM's maximum heap, which under
-     * {@code -Xmx256m} is about 33,000 events of 1 kB}
+     * {@return the maximum size in bytes of one {@code append} call} Payloads, headers and states count with their size
+     * as JSON, and each event adds 512 bytes, so the limit also bounds the number of events. A call with a single event
+     * is limited only by {@link #payloadBytes()}. The default is a fifth of the JVM's maximum heap, or about 33,000
+     * events of 1 kB with {@code -Xmx256m}.
      */
     public long batchBytes() {
         return batchBytes;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * The public API of fanout, a transactional outbox for PostgreSQL. Start with {@code Fanout}.
  *
