@@ -5,11 +5,11 @@
 --   · 10 event id uuid · 11 bytes of payload and headers int · 12 event type text · 13 stream int · 14 payload jsonb · 15 headers jsonb or null
 --   · 16 lane int · 17 lane int · 18 stream int · 19 partition int
 --   · 20 wake key bigint (null: no wake) · 21 wake channel text · 22 wake always boolean
--- Returns the entity's version; no row if that was refused, and nothing was written: append.sql, called next, says why.
+-- Returns the entity's version; no row if the append was refused and nothing was written. append.sql then reports why.
 -- Reads and writes: entity, event, outbox. Locks: the entity's row, until the transaction ends.
 -- Index: entity (tenant, type, id).
--- MUST stay a chain, for the reasons in append-one.sql. MUST NOT insert the entity: expecting 7 of an absent one created it once.
--- The expected version is compared anew with what the lock's last holder committed.
+-- MUST stay a chain, for the reasons in append-one.sql. MUST NOT insert the entity: expecting version 7 of an absent entity is a conflict.
+-- The expected version is compared again with the row that the previous lock holder committed.
 with changed as (
     select * from ${schema}.advance_entity(?, ?, ?::jsonb, ?, ?, ?, ?, ?, ?)
 ), written as (

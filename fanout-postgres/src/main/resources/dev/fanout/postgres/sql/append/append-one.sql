@@ -1,20 +1,20 @@
 -- Appends one event on one route in the caller's transaction: the usual append, with no version expected, or 0 (must be absent).
--- The entity is created or changed, whichever it is. What is not like this goes by append.sql or append-expected.sql.
+-- Creates or updates the entity. Other appends use append.sql or append-expected.sql.
 --
 -- Parameters: 1 tenant text · 2 type text · 3 id text · 4 deleted boolean (the event is a tombstone) · 5 source version bigint or null
 --   · 6 state jsonb or null · 7 new boolean (the entity must be absent)
 --   · 8 event id uuid · 9 bytes of payload and headers int · 10 event type text · 11 stream int · 12 payload jsonb · 13 headers jsonb or null
 --   · 14 lane int · 15 lane int · 16 stream int · 17 partition int
 --   · 18 wake key bigint (null: no wake) · 19 wake channel text · 20 wake always boolean
--- Returns the entity's version; no row if that was refused, and nothing was written: append.sql, called next, says why.
+-- Returns the entity's version; no row if the append was refused and nothing was written. append.sql then reports why.
 -- Reads and writes: entity, event, outbox. Locks: the entity's row, until the transaction ends.
 -- Index: entity (tenant, type, id).
 -- The outbox returns no column of its own: an appender may insert there and not read.
 -- MUST stay a chain, each part reading the rows of the one before: entity's lock, event, outbox id, wake, as in the function append.
--- CTEs that don't read each other run in no promised order, and one that nobody reads may not run at all. The parts share one
--- snapshot, which only the first looks at: a conflicting row is locked and changed in its latest version.
--- Why not UPDATE, then INSERT where nothing was updated: a tenth more for a branch that is not taken. It burns a number of the
--- entity's sequence each time, of which there are enough. Why not the function: its statements are each set up anew; this took a sixth less of the server's time.
+-- CTEs that don't read each other run in no promised order, and an unreferenced one may not run at all. The parts share one
+-- snapshot, which only the first uses: a conflicting row is locked and changed in its latest version.
+-- Why not UPDATE, then INSERT where nothing was updated: that costs 10% more. The upsert consumes a value of the
+-- entity's sequence on every call, which is harmless. Why not the function: this statement takes a sixth less server time.
 with changed as (
     insert into ${schema}.entity as e (version, tenant, type, id, deleted, source_version, state)
     values (1, ?, ?, ?, ?, ?, ?::jsonb)

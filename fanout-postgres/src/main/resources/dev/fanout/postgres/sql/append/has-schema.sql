@@ -1,4 +1,4 @@
--- Tells whether the tables are there and may be read, without an error where not: the asking transaction is the application's.
+-- Checks whether the tables exist and are readable. Raises no error, because it runs in the application's transaction.
 -- Parameters: none
 -- Reads: catalogs · Locks: nothing · Index: none needed
 select count(*) = 2

@@ -1,6 +1,6 @@
--- Raises a node's counter, and says which backend is its listener's and when its relays looked. One row, updated in place: once in two
+-- Increments a node's heartbeat, and stores its listener's backend and its relays' last poll times. One row, updated in place: once in two
 -- seconds, HOT (none of it is in an index, fillfactor leaves room).
--- Parameters: 1 pid int or null · 2 that backend's start timestamptz or null · 3 how long ago a relay looked into each lane, from lane 0 on
+-- Parameters: 1 pid int or null · 2 that backend's start timestamptz or null · 3 how long ago a relay polled each lane, from lane 0 on
 --   (microseconds, null for never) · 4 node
 -- Writes: node by primary key · Locks: that row
 -- Updates no row if others have removed the node.

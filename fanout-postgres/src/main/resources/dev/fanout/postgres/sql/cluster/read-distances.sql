@@ -1,9 +1,9 @@
--- Reads how far everything is: each lane, and each attached child in each partition. One statement, one moment: what is on its way is in
--- one place, and never between two.
+-- Reads the lag of each lane and of each attached child's partitions. It uses one snapshot, so an event in transit is counted in
+-- exactly one place.
 -- Parameters: none
 -- Returns for a lane: a null child, its number, waiting, age, silence, asleep and relay of the view backlog, and the latest time before which
 --   history was pruned, which all lanes share; for a child's partition: the
---   columns of the view progress, with what failed last and what the last drill came to, and the nodes that can run the child. Times in microseconds.
+--   columns of the view progress, the last failure, the last drill's result, and the nodes that can run the child. Times in microseconds.
 -- Reads: the views backlog and progress, which say by what index; failure by primary key; rebuild by rebuild_child_key; pruned, a row for each stream;
 --   attachment by primary key; node (small) · Locks: nothing
 -- MUST follow plan-by-index.sql: with many children it looks expensive, and would be compiled for seconds each time.

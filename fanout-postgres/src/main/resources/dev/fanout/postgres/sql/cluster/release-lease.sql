@@ -1,4 +1,4 @@
--- Gives a lease back, free at once, and tells the others. The token stays: the next owner's is higher.
+-- Releases a lease immediately, and notifies the other nodes. The token stays: the next owner's is higher.
 -- Parameters: 1 resource, 2 node, 3 token, 4 channel
 -- Writes: lease by primary key · Locks: that row · Notifies only if the lease was still the caller's
 -- The commit does not wait for a synchronous standby, whose absence must not cost a node its leases or delay a handover.

@@ -1,4 +1,4 @@
--- Says what a node can run from now on, and tells the others.
+-- Stores which children a node can run, and notifies the other nodes.
 -- Parameters: 1 children, 2 node, 3 channel
 -- Writes: node by primary key · Locks: that row · Notifies only if the node is there
 -- The commit does not wait for a synchronous standby, whose absence must not cost a node its leases or delay a handover.

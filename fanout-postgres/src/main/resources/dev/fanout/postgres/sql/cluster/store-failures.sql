@@ -1,4 +1,4 @@
--- Stores what failed last, for all to see. What belongs to no attachment any more is left out.
+-- Stores the last failure of children's partitions. Omits those whose attachment no longer exists.
 -- Parameters, one array entry per failure: 1 attachment · 2 partition · 3 cause
 -- Reads: attachment by primary key · Writes: failure by primary key · Locks: those rows, and the attachments' keys
 insert into ${schema}.failure (attachment, partition, cause)

@@ -1,13 +1,14 @@
--- Reads all nodes, all leases ever taken, the head of every partition that holds records, all streams, all attached children, the incarnation, and where
--- something is asked for parked events, at one moment.
--- Which rebuilds are under way is told with it: whoever owns a partition knows at once whether it is to be filled.
--- The kinds of rows share their columns, whatever those are called: a node has its lease in `target`, in milliseconds, and a lease in `flag`
--- whether others have ended its ownership.
+-- Reads, in one snapshot: all nodes, all leases ever taken, the head of every non-empty partition, all streams, all
+--   attached children, the incarnation, the partitions with requeue or discard requests, and the running rebuilds, so
+--   that a partition's owner knows at once whether to backfill it.
+-- The row kinds share columns regardless of their names: a node has its lease length in `target`, in milliseconds, and
+-- a lease has in `flag` whether another process ended its ownership.
 -- Parameters: none
--- Reads: node, lease, stream, attachment, rebuild, incarnation (all small); log, one backward probe of the primary key per partition; parked_entity by
---   parked_entity_wish, which holds only what is asked; queue_behind by queue_behind_asked, which holds only who catches up · Locks: nothing
--- MUST be one statement: a lease is never seen without the node that took it, nor an attachment without the tokens that were raised with
--- it. A lease with token 0 was never taken.
+-- Reads: node, lease, stream, attachment, rebuild, incarnation (all small); log, one backward probe of the primary key
+--   per partition; parked_entity by parked_entity_wish, which holds only open requests; queue_behind by
+--   queue_behind_asked, which holds only instances that are catching up · Locks: nothing
+-- MUST be one statement, so that a lease is never seen without its node, nor an attachment without the tokens raised
+-- with it. A lease with token 0 was never taken.
 select 'node' as kind, n.id as no, n.heartbeat as value, n.name, n.children, 0 as partition, null as epoch,
        (extract(epoch from n.lease_length) * 1000)::integer as target, false as flag
   from ${schema}.node n

@@ -1,10 +1,12 @@
--- Ends the sessions whose open transaction locks a lease row in the way of a taker: a dead owner stalled between its fence and its
--- commit. Ending one that lives rolls back one step of it, which it repeats.
+-- Terminates the sessions whose open transaction locks a lease row that a node wants to take, such as a dead owner that
+-- stalled between its fencing check and its commit. Terminating a live session rolls back one transaction, which its
+-- node repeats.
 -- Parameters: 1 resource
 -- Reads: lease by primary key, pg_locks, pg_stat_activity · Locks: nothing
--- The locker of a row is its xmax, if there is one. If there are several, xmax is a multixact, which can't be told from an id; hence
--- the second arm: whoever has locked rows of lease and then has been idle in its transaction for longer than any commit takes.
--- Returns how many sessions were told to end.
+-- A single locker is the row's xmax. With several lockers xmax is a multixact, which cannot be distinguished from a
+-- transaction id. The second condition therefore also selects sessions that have locked lease rows and have been idle
+-- in their transaction for longer than any commit takes.
+-- Returns how many sessions were signalled.
 select count(*) filter (where pg_catalog.pg_terminate_backend(b.pid))
   from (select t.pid
           from ${schema}.lease l

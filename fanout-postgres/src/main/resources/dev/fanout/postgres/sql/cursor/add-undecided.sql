@@ -1,8 +1,8 @@
--- Keeps events of entities that are blocked for instances.
+-- Stores events of entities that are blocked for an instance, until its filter function can evaluate them.
 -- Parameters: 1 stream · 2 partition · 3 positions (bigint[]) · 4 instances (bigint[]) · 5 entity numbers (bigint[]) · 6 versions (bigint[])
 -- Reads: queue_instance, queue_block, queue_delivered and log, one probe each per event · Writes: queue_undecided · Locks: the new rows
--- MUST follow block-entities.sql in its transaction. MUST leave out what the instance has got: the ledger may have forgotten that by the
--- time that it is decided.
+-- MUST follow block-entities.sql in its transaction. MUST omit events that the instance has received: queue_delivered may be pruned by the
+-- time the filter is evaluated.
 insert into ${schema}.queue_undecided (tenant_seq, position, instance, entity_no, version)
 select (select l.tenant_seq from ${schema}.log l where l.stream = ? and l.partition = ? and l.position = n.position),
        n.position, n.instance, n.entity_no, n.version

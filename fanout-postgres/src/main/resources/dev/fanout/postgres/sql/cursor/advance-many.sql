@@ -1,23 +1,30 @@
--- Writes steps of several children: for each its cursor's row and its gates, or nothing of it. A step is refused alone, and takes no other
--- with it.
--- Parameters, one array entry per step: 1 attachment · 2 epoch · 3 resource · 4 node · 5 token · 6 stream · 7 partition · 8 step · 9 position
---   · 10 applied · 11 gated · 12 skipped · 13 filtered · 14 parked · 15 discarded · 16 lost · 17 step it begins at · 18 position it begins at
---   · 19 position of the last record, -1 for none · 20 when it was published (microseconds) · 21 its event id
---   one entry per gate to add: 22 number of its step, from 1 · 23 entity number · 24 version; per gate to remove: 25, 26, 27 the same
--- Returns per step, in order: whether the lease is the caller's and the epoch not over, and whether the step was written.
--- Reads: lease and attachment by primary key; cursor, log, event and gate by probes of the primary key · Writes: cursor, gate
--- Locks: the lease rows FOR SHARE by ascending resource (bytewise, as raise-tokens.sql locks them), then the new and the removed rows
--- MUST NOT be given two steps of one child's partition: both would be told of the row that one of them added.
--- The fence needs not be the last here: it is in the statement that writes, and what it locks stays locked to the end. Whoever ends an
--- ownership or an epoch changes the lease row's token, waits for this commit, or is waited for, and then the step is not written.
--- Step AND position are compared: after a lost commit another process may have written as many steps to other positions. Compared, not
--- updated: an updated row rots under a held snapshot (10,900 fell to 960 advances a second).
--- Why the last record is enough, and the time needed: a crash loses a suffix of commits. If that very row of the log survived, so did
--- all that was published before it. The event alone could stand there again with others before it: 9, 8 published one by one, lost,
--- and 7, 8, 9 published together put 8 in the same place, and 7 would be skipped. A row that is gone although later ones are there was
--- removed by age after it had been read: no loss.
--- A gate's version that is there already is no error: a gate read before a lost commit may be written again. Rows left behind are
--- removed by their keys and places: a range would read again, each time, all rows that are dead but held by an old snapshot.
+-- Writes the checkpoints of several children. Each checkpoint stores its cursor row and gates, or nothing. A refused
+--   checkpoint does not affect the others.
+-- Parameters, one array entry per checkpoint: 1 attachment · 2 epoch · 3 resource · 4 node · 5 token · 6 stream · 7
+--   partition · 8 step · 9 position · 10 applied · 11 gated · 12 skipped · 13 filtered · 14 parked · 15 discarded · 16
+--   lost · 17 previous step · 18 previous position · 19 position of the last record, -1 for none · 20 its publication
+--   time (microseconds) · 21 its event id
+-- Parameters, one entry per gate to add: 22 number of its checkpoint, from 1 · 23 entity number · 24 version; per gate
+--   to remove: 25, 26, 27 the same
+-- Returns per checkpoint, in order: whether the caller holds the lease in a current epoch, and whether the checkpoint
+--   was written.
+-- Reads: lease and attachment by primary key; cursor, log, event and gate by probes of the primary key · Writes:
+--   cursor, gate
+-- Locks: the lease rows FOR SHARE by ascending resource (bytewise, as raise-tokens.sql locks them), then the new and
+--   the removed rows
+-- MUST NOT receive two checkpoints of one child's partition: both would be reported as written.
+-- The fencing check need not come last here, because it is part of the writing statement and its locks last until the
+-- commit. A transaction that ends an ownership or an epoch changes the lease's token. It either waits for this commit,
+-- or commits first and the checkpoint is refused.
+-- Step AND position are compared: after a lost commit, another process may have written the same number of checkpoints
+-- to other positions. Rows are inserted, not updated: under a held snapshot, updates in place fell from 10,900 to 960 a
+-- second.
+-- Checking the last record suffices, because a crash loses a suffix of commits: if that log row survived, so did all
+-- earlier ones. Its publication time is needed, because the same event can return to the same position: if 9 and 8 were
+-- published singly and lost, then 7, 8, 9 published together put 8 at its old position, and 7 would be skipped. A
+-- missing row followed by later ones was removed by retention after it was read, which is no loss.
+-- An existing gate version is no error: a gate read before a lost commit may be written again. Superseded rows are
+-- removed by key and ctid, because a range scan would reread all dead rows that an old snapshot retains.
 with step as materialized (
     select s.*
       from unnest(?::integer[], ?::text[], ?::text[], ?::bigint[], ?::bigint[], ?::integer[], ?::integer[], ?::bigint[], ?::bigint[],

@@ -1,7 +1,7 @@
--- Asks for something of one parked entity of a child, or of all. A later request replaces an earlier one.
--- Parameters: 1 tenant · 2 type · 3 id · 4 attachment · 5 whether it is for all · 6 wish
+-- Requests a requeue or a discard of one parked entity of a child, or of all. A later request replaces an earlier one.
+-- Parameters: 1 tenant · 2 type · 3 id · 4 attachment · 5 whether it is for all · 6 the request
 -- Reads: entity by its unique key, parked_event by one backward probe of the primary key per entity · Writes: parked_entity
--- Locks: those rows, in the order of their entities as in park-entities.sql: no deadlock with an owner that sets several aside
+-- Locks: those rows, in the order of their entities as in park-entities.sql: no deadlock with an owner that parks several
 -- Returns how many entities it concerns.
 with meant as materialized (
     select b.attachment, b.entity_no

@@ -1,8 +1,8 @@
--- Opens the transaction of a transactional delivery: as begin-engine.sql, but what the application runs in it is planned as ever.
--- The mark is gone with the transaction (end-delivery.sql asks for it).
+-- Opens the transaction of a transactional delivery: as begin-engine.sql, but it leaves the planner settings to the application.
+-- Sets a marker that ends with the transaction, which end-delivery.sql checks.
 -- Also records two values for end-delivery.sql: the session's synchronous_commit, and this backend's count of inserted events, which
 -- may still include earlier transactions. The subquery reads the setting before the outer query changes it.
--- Parameters: 1 idle timeout, with its unit (Database.idleTimeout)
+-- Parameters: 1 idle timeout, with its unit (StoreContext.idleTimeout)
 -- Reads: pg_class by name · Locks: nothing
 set transaction isolation level read committed, read write;
 select pg_catalog.set_config('synchronous_commit', 'off', true),

@@ -1,4 +1,4 @@
--- Notes for which entities the functions of instances have failed, with the step of their queue's cursor.
+-- Records the entities for which instances' filter functions have failed, with the queue's checkpoint.
 -- Parameters: 1 partition · 2 instances (bigint[]) · 3 entities (bigint[]) · 4 attempts (integer[]) · 5 parked (boolean[]) · 6 causes (text[])
 -- Reads: queue_instance by primary key · Writes: queue_block · Locks: those rows
 -- MUST follow advance-many.sql and lock-lines.sql in its transaction.

@@ -1,4 +1,4 @@
--- Adds to the records that instances have lost, with the step that moves them past those.
+-- Adds to the instances' counts of lost records, with the checkpoint that moves them past those records.
 -- Parameters: 1 instances (bigint[]) · 2 how many more (bigint[])
 -- Writes: queue_instance by primary key · Locks: those rows
 -- MUST follow advance-many.sql and lock-lines.sql in its transaction.

@@ -1,12 +1,13 @@
--- Goes before the step that ends a transactional delivery, in the same round trip: plans the rest by index, once, as begin-engine.sql
--- does from its start, and demands that this is still the transaction that the delivery began (begin-delivery.sql set a mark in it).
--- FO005 where it is not: the projection sent COMMIT or ROLLBACK as SQL, and its effects would be there without the cursor, or lost while
--- the cursor moved on. No savepoint that a projection can set is older than the mark.
--- The idle timeout is set again: from here on the lease's row is locked, and the projection may have set another.
--- If the projection appended, the commit must be synchronous: otherwise a relay could deliver an event that a crash then removes from the
--- database. The backend's insert counter detects appends through any wrapper, by any Fanout instance and in any schema, at no cost to
--- the append. With track_counts off there is no counter, and every delivery commits synchronously. The level is the session's, or 'on'.
--- Parameters: 1 idle timeout, with its unit (Database.idleTimeout)
+-- Precedes the checkpoint of a transactional delivery, in the same round trip. Applies the planner settings of
+-- begin-engine.sql, and checks the marker of begin-delivery.sql.
+-- Fails with FO005 if the marker is gone: the projection ran COMMIT or ROLLBACK as SQL, so its effects and the cursor
+-- would not commit together. Every savepoint that a projection can set is newer than the marker.
+-- Sets the idle timeout again, because the lease row is locked from here on and the projection may have changed it.
+-- If the projection appended, the commit must be synchronous: otherwise a relay could deliver an event that a crash
+-- then removes from the database. The backend's insert counter detects appends through any wrapper, by any Fanout
+-- instance and in any schema, at no cost to the append. With track_counts off there is no counter, and every delivery
+-- commits synchronously. The level is the session's, or 'on'.
+-- Parameters: 1 idle timeout, with its unit (StoreContext.idleTimeout)
 -- Reads: pg_class by name · Locks: nothing
 select ${schema}.demand(pg_catalog.current_setting('fanout.delivery', true) = 'begun',
                         'FO005', 'not the transaction that the delivery began'),

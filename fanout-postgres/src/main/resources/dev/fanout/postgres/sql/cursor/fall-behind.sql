@@ -1,4 +1,4 @@
--- Notes which instances are not where their queue's cursor is, with the step of that cursor.
+-- Records the instances that lag behind their queue's cursor, with that cursor's checkpoint.
 -- Parameters: 1 attachment · 2 partition · 3 instances (bigint[]) · 4 positions (bigint[]) · 5 states (text[]) · 6 changes (bigint[]) ·
 --   7 attempts (integer[]) · 8 causes (text[])
 -- Writes: queue_behind · Locks: those rows · Index: queue_behind_pkey

@@ -1,13 +1,13 @@
--- Puts records of a stream into the outbox of a child stream, in the transaction that moves the cursor: no loss, no repeat.
+-- Inserts records of a stream into the outbox of a child stream, in the transaction that moves the cursor: no loss, no repeat.
 -- Parameters: 1 stream · 2 partition · 3 attachment · 4 positions (bigint[], ascending) · 5 entity numbers (bigint[]) · 6 versions
 --   (bigint[]) · 7 lanes (integer[]) · 8 streams (integer[]) · 9 partitions (integer[]) they go to
 -- Reads: log by primary key, one probe per record, and parked_event and event by key for those that the log does not hold
 -- Writes: outbox (insert) · Locks: the new rows
 -- The log first: only a record whose log row was removed by age while it was parked is taken from where it is parked.
--- Returns how many were put there. Fewer than asked for: some are in neither any longer; the caller rolls back and reads again.
+-- Returns the number inserted. If it is lower than requested, some records no longer exist, and the caller rolls back and reads again.
 -- MUST follow a statement of its transaction that writes: an outbox id is only drawn by a transaction that has its own. MUST draw the ids
 --   in the order of the positions, which is version order per entity: the outer OFFSET 0 keeps the draw behind the sort, the inner
---   one keeps the probes from being made twice. Two owners of one cursor can't mix: the later one takes the lease only once the
+--   one keeps the probes from being made twice. Two owners of one cursor cannot interleave: the later one takes the lease only once the
 --   earlier one's transaction has ended.
 with passed as (
     insert into ${schema}.outbox (id, event_seq, lane, stream, partition)

@@ -1,4 +1,4 @@
--- Lets instances that have caught up go with their queue's cursor from this step on.
+-- Returns instances that have caught up to their queue's cursor, from this checkpoint on.
 -- Parameters: 1 attachment · 2 partition · 3 instances (bigint[])
 -- Writes: queue_behind · Locks: those rows · Index: queue_behind_pkey
 -- MUST follow advance-many.sql in its transaction.

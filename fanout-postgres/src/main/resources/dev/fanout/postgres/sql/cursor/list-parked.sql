@@ -1,7 +1,7 @@
--- Lists entities that a child has set aside, those parked longest first, each with how many events of it wait.
+-- Lists a child's parked entities, oldest first, each with its number of parked events.
 -- Parameters: 1 attachment · 2 how many at the most
 -- Reads: parked_entity (those of the child), entity and event by their keys; parked_event, a range of the primary key per entity listed
--- Locks: nothing · For people, not for loops.
+-- Locks: nothing · For operators, not for frequent calls.
 select t.tenant, t.type, t.id, b.version, e.id, b.cause, b.attempts,
        (date_part('epoch', b.parked_at) * 1000000)::bigint, (date_part('epoch', b.last_tried_at) * 1000000)::bigint,
        (select count(*) from ${schema}.parked_event p where p.attachment = b.attachment and p.entity_no = b.entity_no)

@@ -1,9 +1,10 @@
--- Marks a child whose cursor passed over records that were gone, and all below the stream that it publishes to: they never get them
--- either, and can't be counted there, since the records have no place in a stream that they never reached. In the transaction that counts
--- them, so that no loss goes unmarked.
+-- Marks a child as needing a rebuild after its cursor skipped removed records, and likewise all children downstream of
+-- it. Those never receive the records either, and cannot count them, because the records have no position in their
+-- streams. Runs in the transaction that counts the loss, so no loss goes unmarked.
 -- Parameters: 1 attachment
--- Reads: attachment (all of its few rows), from parent to child · Writes: attachment by primary key, the first time only
--- Locks: those rows by ascending number, before the lease's as everybody does
+-- Reads: attachment (all of its few rows), from parent to child · Writes: attachment by primary key, the first time
+--   only
+-- Locks: those rows by ascending number, before the lease row, like every other statement
 with recursive below (no, target) as (
     select a.no, a.target from ${schema}.attachment a where a.no = ?
     union

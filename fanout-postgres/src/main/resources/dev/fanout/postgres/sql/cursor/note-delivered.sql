@@ -1,5 +1,6 @@
--- Notes what was delivered under an attachment that is over, where the gates of it are still asked for (read-earlier.sql): its owner heard of the end
--- only when it wrote its step. No fence: it says what was, and moves nothing that counts.
+-- Records versions that were delivered under an ended attachment whose gates read-earlier.sql still reads. The owner
+-- learned of the end only when it wrote its checkpoint. Needs no fencing, because it records a fact and moves no
+-- cursor.
 -- Parameters: 1 attachment · 2 entity numbers (bigint[]) · 3 versions (bigint[]) · 4 attachment
 -- Reads: predecessor, a handful of rows · Writes: gate (insert) · Locks: the new rows
 insert into ${schema}.gate (attachment, entity_no, version)

@@ -1,7 +1,7 @@
--- Sets entities aside, or says that another attempt at them failed: attempts add up, the time of parking stays, and a request is answered.
--- MUST NOT answer a request that came after the one that was carried out: it was made by someone who had mended something meanwhile.
+-- Parks entities, or records another failed attempt: attempts add up, the parking time stays, and the executed request is cleared.
+-- MUST NOT clear a newer request than the executed one: the operator may have fixed the cause in between.
 -- Parameters: 1 attachment · 2 partition · 3 entity numbers (bigint[]) · 4 versions (bigint[]) · 5 causes (text[]) · 6 attempts (integer[])
---   · 7 the requests answered, by their number (integer[]; 0 for none)
+--   · 7 the executed requests, by their number (integer[]; 0 for none)
 -- Writes: parked_entity (upsert by primary key) · Locks: those rows, in the order of their entities as in ask-parked.sql: no deadlock
 insert into ${schema}.parked_entity as b (attachment, partition, entity_no, version, cause, attempts, asks)
 select ?, ?, n.entity_no, n.version, n.cause, n.attempts, n.answered

@@ -1,11 +1,13 @@
--- Sets events aside for a child, to be delivered when their entity flows again.
--- Parameters: 1 attachment · 2 partition · 3 entity numbers (bigint[]) · 4 versions (bigint[]) · 5 positions (bigint[]) · 6 replays? (boolean[])
---   · 7 stream · 8 partition
--- Reads: event by (entity_no, version), log by primary key, one probe each per event · Writes: parked_event (insert) · Locks: the new rows
--- One that was parked out of the history has no place in the log; met there, it gets its own, so that the cursor's counts say it. It stays what
---   it was, new or a replay: a stream brings everything once more when what publishes to it is attached again from the beginning.
--- By entity and version, and not through the log alone: a log row may have been removed since it was read, and its event is then still
---   to be kept. One that is parked already is no error: what was parked before a lost connection may be parked again.
+-- Parks events of a child, to be delivered when their entity is requeued.
+-- Parameters: 1 attachment · 2 partition · 3 entity numbers (bigint[]) · 4 versions (bigint[]) · 5 positions (bigint[])
+--   · 6 replays? (boolean[]) · 7 stream · 8 partition
+-- Reads: event by (entity_no, version), log by primary key, one probe each per event · Writes: parked_event (insert) ·
+--   Locks: the new rows
+-- An event that a rebuild parked has no log position. It gets one when the cursor reaches it, so that the cursor's
+-- counts include it. Its replay flag stays: a stream repeats all events when the child that publishes to it is
+-- reattached from the beginning.
+-- Events are found by entity and version, because retention may have removed the log row since it was read. An event
+-- that is already parked is no error: parking may be repeated after a lost connection.
 insert into ${schema}.parked_event (attachment, partition, entity_no, version, position, committed_at, tenant_seq, replayed)
 select ?, ?, n.entity_no, n.version, n.position, coalesce(l.committed_at, pg_catalog.clock_timestamp()), l.tenant_seq, n.replayed
   from unnest(?::bigint[], ?::bigint[], ?::bigint[], ?::boolean[]) n (entity_no, version, position, replayed)

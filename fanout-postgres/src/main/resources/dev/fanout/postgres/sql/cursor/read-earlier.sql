@@ -1,5 +1,5 @@
--- Reads what a child had been delivered before a rebuild gave it its attachment, and comes to again: the highest version of each entity, by the gates
--- of the attachments before. A row without an entity where those have none of them. There is no end to it while the child needs a rebuild.
+-- Reads the highest version of each entity that a child received before a rebuild gave it this attachment, from the gates
+-- of its earlier attachments. Returns a row without an entity if they have none. The range is unbounded while the child needs a rebuild.
 -- Parameters: 1 entity numbers (bigint[]) · 2 attachment · 3 partition
 -- Reads: predecessor by a range of the primary key, most often no row; attachment by primary key; gate, one backward probe of its per entity and row · Locks: nothing
 select case when a.needs_rebuild then 9223372036854775807 else p.until end, h.entity_no, h.version

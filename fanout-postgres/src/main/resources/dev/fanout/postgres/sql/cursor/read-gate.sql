@@ -1,7 +1,7 @@
--- Reads where one entity stands with a child: the highest version applied, and whether it is parked.
+-- Reads a child's gate for one entity: the highest version applied, and whether it is parked.
 -- Parameters: 1 attachment · 2 attachment · 3 tenant · 4 type · 5 id · 6 attachment
 -- Reads: attachment by primary key, entity by its unique key, gate by one backward probe of the primary key, parked_entity by one of its · Locks: nothing
--- Returns a row if there is such an entity, and the attachment is not over: its gates outlive it until the sweep.
+-- Returns a row if there is such an entity, and the attachment has not ended: its gates outlive it until the sweep.
 select coalesce(h.version, 0), p.entity_no is not null
   from ${schema}.entity t
   left join lateral (select g.version from ${schema}.gate g

@@ -1,4 +1,4 @@
--- Reads where entities stand with a child: the highest version applied, and whether they are parked. A row for each that the child has met.
+-- Reads a child's gates for entities: the highest version applied, and whether they are parked. A row for each that has a gate or is parked.
 -- Parameters: 1 entity numbers (bigint[]) · 2 attachment · 3 attachment
 -- Reads: gate, one backward probe of the primary key per entity; parked_entity, one probe of its · Locks: nothing
 -- One statement, so that one snapshot shows both. An entity whose first event failed is parked and has no gate.

@@ -1,4 +1,4 @@
--- Removes events that are undecided no more, and ends the blocks of which that is said of all versions.
+-- Removes blocked events that have been evaluated, and unblocks entities that have none left.
 -- Parameters: 1 instances (bigint[]) · 2 entities (bigint[]) · 3 up to which versions (bigint[])
 -- Writes: queue_undecided, queue_block, by primary key · Locks: those rows
 -- MUST follow advance-many.sql and lock-lines.sql in its transaction.

@@ -1,11 +1,15 @@
--- Opens a transaction of the engine: sent in front of its first statement, in the same round trip (the driver's BEGIN goes with it).
--- The pool may default to another isolation, where one statement would not see what its predecessors' lock let through, or to read-only.
--- Asynchronous commit: WAL order keeps the database consistent, and memory that outlives a lost commit is found out (ForgottenException).
--- The idle timeout MUST stay below the lease: a stalled owner can't hold the lease row's lock longer than its lease. It is half of it,
--- so that whoever finds the lease over finds the lock gone too, and a handler's slow moment in a delivery is not an end.
--- Plans are by index and made once: these tables breathe, so that statistics are always of another time, and a fresh database has none
--- (a plan that scans a table seen empty is a plan that scans a million rows). One SELECT instead of five SETs: half the time.
--- Parameters: 1 idle timeout, with its unit (Database.idleTimeout)
+-- Configures a transaction of the engine. It is sent in the same round trip as the driver's BEGIN and the first
+-- statement.
+-- The pool may default to read-only, or to an isolation level at which a statement would not see rows committed during
+-- a lock wait.
+-- The commit is asynchronous: WAL order keeps the database consistent, and ForgottenException reports cached state that
+-- outlived a lost commit.
+-- The idle timeout MUST stay below the lease, so that a stalled owner cannot lock the lease row beyond its lease. At
+-- half a lease, the lock is gone when the lease expires, and a brief pause of a handler does not end the session.
+-- Plans use indexes and are cached. These tables grow and shrink quickly, so statistics are outdated or absent, and a
+-- sequential scan planned for an empty table could later read a million rows. One SELECT takes half the time of five
+-- SETs.
+-- Parameters: 1 idle timeout, with its unit (StoreContext.idleTimeout)
 -- Reads: nothing · Locks: nothing
 set transaction isolation level read committed, read write;
 select pg_catalog.set_config('synchronous_commit', 'off', true),

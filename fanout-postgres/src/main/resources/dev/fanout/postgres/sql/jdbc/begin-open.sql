@@ -1,5 +1,6 @@
--- Opens the transaction that registers streams and children. Read committed: after another process was first, its rows must be seen.
--- Not asynchronous: an attachment lost in a crash would be made again at a later tail, and what lies between would be lost for it.
+-- Configures the transaction that registers streams and children. Read committed, so that it sees the rows of a process
+-- that registered first. The commit is synchronous: an attachment lost in a crash would be recreated at a later tail
+-- and miss the events in between.
 -- Parameters: none
 -- Reads: nothing · Locks: nothing
 set transaction isolation level read committed, read write

@@ -1,7 +1,7 @@
--- Opens a step of the engine that is a single round trip: its statements and a Sync behind the last, which make one implicit
--- transaction that commits, or is rolled back by the first that fails, without being told. Otherwise as begin-engine.sql.
--- The isolation can't be set here (an implicit transaction has begun with the session's), so it is demanded: FO004 where it is not
--- read committed and read-write. The idle timeout has little to do, since nothing is asked of the client in between.
+-- Configures a single-round-trip transaction of the engine, otherwise like begin-engine.sql. The statements and the
+-- final Sync form one implicit transaction, which commits by itself or rolls back at the first failure.
+-- An implicit transaction has already begun with the session's isolation level, so this statement can only check it: it
+-- fails with FO004 unless the transaction is read committed and read-write.
 -- Parameters: 1 idle timeout, with its unit, as begin-engine.sql
 -- Reads: nothing · Locks: nothing
 select pg_catalog.set_config('synchronous_commit', 'off', true),

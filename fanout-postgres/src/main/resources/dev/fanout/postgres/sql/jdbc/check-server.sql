@@ -1,8 +1,8 @@
--- Tells whether this server and session can carry the store at all. One row.
+-- Checks whether this server and session can run the store. One row.
 -- Parameters: none
 -- Reads: settings and catalogs · Locks: nothing · Index: none needed
--- to_regclass and not a cast: a missing table is an answer, not an error. The history is asked for by its qualified name:
--- a table of the same name in another schema, whatever search_path says, is none of ours.
+-- to_regclass and not a cast: a missing table must not raise an error. The history table's name is qualified, so that
+-- search_path cannot select a table of the same name in another schema.
 select pg_catalog.current_setting('server_version_num')::integer as version_num,
        pg_catalog.current_setting('server_version') as version,
        pg_catalog.current_setting('default_transaction_read_only')::boolean

@@ -1,5 +1,5 @@
--- Behind the opening of a step whose commit has to wait for the disk: what was acknowledged must not come again after a crash,
--- and a history that was gone through must not be needed again.
+-- Makes the current transaction commit synchronously. Follows the opening statement where a crash must not undo the
+-- commit: an acknowledged item must not be redelivered, and a finished backfill must not need the history again.
 -- Parameters: none
 -- Reads: nothing · Locks: nothing
 select pg_catalog.set_config('synchronous_commit', 'on', true)

@@ -1,9 +1,10 @@
--- Fails with FO003 where the log of a partition ends before what the relay remembers: the database has lost commits that memory
--- outlived.
--- Parameters: 1 streams (int[]) · 2 partitions (int[]) · 3 positions behind the last that the relay remembers (bigint[])
--- Reads: log, one backward probe of the primary key per remembered partition · Locks: nothing
--- All partitions, and not only those of the batch: what a crash has taken from one is found out before another goes on. MUST come
--- before publish.sql, whose rows would hide a tail that was lost.
+-- Fails with FO003 if a partition's log ends before the tail that the relay has cached, which means that the database
+-- lost commits.
+-- Parameters: 1 streams (int[]) · 2 partitions (int[]) · 3 the cached tails, as the position after the last record
+--   (bigint[])
+-- Reads: log, one backward probe of the primary key per cached partition · Locks: nothing
+-- Checks all partitions, not only those of the batch, so that a loss in one is detected before another advances. MUST
+-- precede publish.sql, whose rows would hide a lost tail.
 select ${schema}.demand(false, 'FO003',
            pg_catalog.format('the log of stream %s, partition %s ends before %s, but was published up to %s',
                              r.stream, r.partition, coalesce(h.position + 1, 0), r.tail))

@@ -1,8 +1,9 @@
--- Fails with FO002, as a fence does, where the database goes on from a point in its past and nothing of it is stored yet: what would be
--- published now would reach foreign stores under versions that they may hold already.
+-- Fails with FO002, like the fencing check, if the WAL timeline has changed and no node has begun the next incarnation
+-- yet. Events published now could reach external stores under versions that those already hold.
 -- Parameters: none
 -- Reads: incarnation by primary key, backward · Locks: nothing
--- The timeline alone: it is read in microseconds, and another cluster is found out by survey.sql before anything is owned there.
+-- Checks only the timeline, which takes microseconds. survey.sql detects a different cluster before a node takes any
+-- lease there.
 select ${schema}.demand(
            (select i.timeline from ${schema}.incarnation i order by i.no desc limit 1) = ${schema}.wal_timeline(),
            'FO002', 'the database goes on in another timeline')

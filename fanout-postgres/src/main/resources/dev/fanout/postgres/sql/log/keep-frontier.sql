@@ -1,6 +1,6 @@
--- Keeps how far a lane was published, for the next leader, and announces the publication to other nodes if asked: both only if this
--- transaction has published anything, which its having a transaction id tells.
--- Parameters: 1 lane · 2 mark · 3 low[] · 4 high[] of the missing ranges · 5 whether to announce · 6 channel
+-- Stores the lane's frontier for the next leader and, if requested, notifies other nodes. Does both only if this
+-- transaction has published rows, that is, if it has a transaction id.
+-- Parameters: 1 lane · 2 mark · 3 low[] · 4 high[] of the missing ranges · 5 whether to notify · 6 channel
 -- Writes: frontier (insert) · Locks: the new row
 with kept as (
     insert into ${schema}.frontier (lane, mark, missing_from, missing_to)

@@ -1,9 +1,11 @@
--- Forgets what was put into lines of records that the log no longer holds and that every queue has passed: they can't come again, so nothing
--- is to be known of them. A queue that has yet to pass them, since it was attached anew, may still find them in a node's memory;
--- and what it has parked comes when it is requeued.
--- Parameters: 1 stream · 2 partition · 3 the first position that may be kept · 4 partition · 5 stream · 6 stream · 7 how many rows at the most
--- Reads: attachment (small); cursor, one backward probe of the primary key for each queue; parked_event, one probe for each row and queue
--- Writes: queue_delivered · Locks: those rows, which nobody else locks · Index: queue_delivered_place
+-- Removes the deduplication entries of records that the log no longer holds and that every queue has passed, because
+-- those records cannot be enqueued again. Entries stay for a reattached queue that has not passed them, since it may
+-- find the records in a node's cache, and for parked events, which a requeue enqueues.
+-- Parameters: 1 stream · 2 partition · 3 the first position that may be kept · 4 partition · 5 stream · 6 stream · 7
+--   row limit
+-- Reads: attachment (small); cursor, one backward probe of the primary key for each queue; parked_event, one probe for
+--   each row and queue
+-- Writes: queue_delivered · Locks: those rows, which no other statement locks · Index: queue_delivered_place
 delete from ${schema}.queue_delivered
  where ctid = any (array(
        select d.ctid from ${schema}.queue_delivered d

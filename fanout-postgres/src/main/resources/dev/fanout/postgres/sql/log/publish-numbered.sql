@@ -1,15 +1,16 @@
--- Publishes as publish.sql does, and numbers the events of each tenant in the streams that are partitioned by tenant. For lanes with such a
--- stream; others are published by publish.sql, which is spared all of this. What is said there of order, snapshot, delete and probes
--- holds here too.
+-- Publishes like publish.sql, and assigns tenant sequence numbers in streams that are partitioned by tenant. Only lanes
+-- with such a stream use it. The notes in publish.sql on order, snapshot, delete and probes apply here too.
 -- Parameters: those of publish.sql
--- Returns the columns of publish.sql, and the event's number among its tenant's in the stream: null where the stream gives none.
---   Then its tenant if that was not notified now, for notify-tenants.sql.
--- Reads: as publish.sql; stream, one probe of the primary key per partition; event and entity by primary key for each event that is
---   numbered; tenant_log, one backward probe of the primary key per tenant
--- Writes: outbox (delete), log (insert), tenant_log (insert), and notifies fanout_work of a tenant that has something new, at most once a second
--- Locks: the rows deleted, and the entities FOR KEY SHARE, as a foreign key does: no append waits for that, and it waits for none
--- All of a tenant's events are in one partition, so the order of positions is the order of numbers; and one lane publishes the
--- partition, so nobody else numbers them meanwhile.
+-- Returns the columns of publish.sql; the tenant sequence, or null if the stream has none; and the tenant if its
+--   notification was deferred to notify-tenants.sql.
+-- Reads: as publish.sql; stream, one probe of the primary key per partition; event and entity by primary key for each
+--   numbered event; tenant_log, one backward probe of the primary key per tenant
+-- Writes: outbox (delete), log (insert), tenant_log (insert). Notifies fanout_work at most once a second per tenant
+--   with new events.
+-- Locks: the rows deleted, and the entities FOR KEY SHARE through the foreign key, which neither blocks an append nor
+--   waits for one
+-- All events of a tenant are in one partition, so sequence order is position order. One lane publishes that partition,
+-- so no other relay numbers them concurrently.
 with picked as materialized (
     select p.ctid
       from ((select o.ctid, o.id from ${schema}.outbox o where o.lane = ? and o.id > ? order by o.id limit ?)

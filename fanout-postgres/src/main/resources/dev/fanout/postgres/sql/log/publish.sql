@@ -1,6 +1,6 @@
 -- Moves visible rows of a lane from the outbox to the ends of their partitions, by ascending id, and returns them, with their events
 -- if asked. One statement, one snapshot: rows above the mark and rows of the missing ranges below it are seen at the same moment
--- (two looks would strand the row that commits between them), and so are the transaction ids that it reports.
+-- (two snapshots would miss the row that commits between them), and so are the transaction ids that it reports.
 -- Parameters: 1 lane · 2 mark · 3 limit · 4 low[] · 5 high[] of the missing ranges · 6 lane · 7 limit · 8 limit
 --   · 9 and 10 bytes of payload and headers to return at the most · 11 with events
 -- Returns running (all transaction ids below have ended), next (none from here on has been given out), and per row id, stream,
@@ -11,11 +11,11 @@
 --   transaction id, when there is nothing to publish.
 -- MUST be the first statement of its transaction that writes: next is then above the id of every transaction that had drawn an
 --   outbox id before the snapshot. Not pg_snapshot_xmax(), see read-next-transaction-id.sql.
--- The delete goes by the places of the rows that were picked: no second search through the index, flat under dead rows (a join grew
--- from 54 to 259 ms under 240,000), and with no other plan to fall for (a range read the whole backlog each time where statistics
--- said that there was none). A row's place can't change meanwhile: outbox rows are never updated.
+-- The delete uses the ctids of the selected rows. That needs no second index search, is not slowed by dead rows (a join grew
+-- from 54 to 259 ms under 240,000), and has only one possible plan (a range read the whole backlog each time where statistics
+-- said that there was none). A ctid cannot change meanwhile: outbox rows are never updated.
 -- event and entity are joined LATERAL .. LIMIT 1: whatever the statistics say of these tables, the only plan is a probe per row.
--- committed_at is forced monotonic per partition by its last row's. Positions follow ids, which follow versions within an entity.
+-- committed_at never decreases within a partition: it is at least that of the last record. Positions follow ids, which follow versions within an entity.
 with picked as materialized (
     select p.ctid
       from ((select o.ctid, o.id from ${schema}.outbox o where o.lane = ? and o.id > ? order by o.id limit ?)

@@ -1,10 +1,10 @@
--- Reads a slab of what is due: as read-log.sql, but a record must have been published long enough ago.
+-- Reads a batch like read-log.sql, but only records whose delay has elapsed.
 -- Parameters: 1 delay in microseconds · 2 stream · 3 partition · 4 first position · 5 how many at the most · 6 stream · 7 partition
 --   · 8 first position · 9 bytes of payload at the most · 10 how many at the most
 -- Returns the columns of read-log.sql, and due_in (microseconds, rounded up): null for a record that is due. The first that is not due,
 --   if it is right behind those returned, comes last, with its position and due_in alone.
 -- Reads: as read-log.sql; if the first record is not due, that one row of log and nothing else, however many are pending · Locks: nothing
--- committed_at never falls within a partition, so the first that is not due proves that none behind it is. Never early: the clock is read
+-- committed_at never decreases within a partition, so no record after the first undue one is due. No record is early: the clock is read
 --   once, before any record, and it is the one that wrote committed_at.
 with clock as materialized (
     select pg_catalog.clock_timestamp() - ?::bigint * interval '1 microsecond' as published

@@ -1,6 +1,6 @@
--- Reads one event of an entity's history, published or not: what a filter is asked about when somebody waits for a child.
+-- Reads one event of an entity's history, published or not, so that awaitApplied can evaluate the child's filter on it.
 -- Parameters: 1 tenant · 2 type · 3 id · 4 version
--- Returns the columns of read-log.sql, with 0 for the position, the time of publication and the number among its tenant's, which it does not have.
+-- Returns the columns of read-log.sql, with 0 for the position, the time of publication and the tenant sequence.
 -- Reads: entity by its unique key, event by (entity, version) · Locks: nothing
 select 0::bigint, 0::bigint,
        e.entity_no, e.version, e.size, e.id, e.type, e.deleted, e.headers::text,

@@ -1,10 +1,10 @@
--- Reads a slab: the records of a partition from a position on, in order, in one snapshot.
+-- Reads a batch: the records of a partition from a position on, in order, in one snapshot.
 -- Parameters: 1 stream · 2 partition · 3 first position · 4 how many at the most · 5 bytes of payload and headers at the most
--- Returns position, committed_at (microseconds), the event as publish.sql does, and its number among its tenant's. The first record comes
---   in any case; the first that would go over the bytes ends the slab.
+-- Returns position, committed_at (microseconds), the event as publish.sql does, and its tenant sequence. The first record is returned
+--   in any case; the first that would exceed the byte limit ends the batch.
 -- Reads: log by a range of the primary key; event and entity by primary key, once per record · Locks: nothing
 -- The payload is turned into text only where it is returned. The running sum needs no sort: the index gives the order.
--- OFFSET 0 keeps events joined by their key, row by row: from statistics the planner may come to hash whole tables for every slab.
+-- OFFSET 0 keeps events joined by their key, row by row: from statistics the planner may come to hash whole tables for every batch.
 select s.position, (date_part('epoch', s.committed_at) * 1000000)::bigint,
        s.entity_no, s.version, s.size, s.id, s.type, s.deleted, s.headers::text,
        (date_part('epoch', s.occurred_at) * 1000000)::bigint,

@@ -1,11 +1,11 @@
 -- Removes the oldest records of a partition: those before a moment, and never the last one, which the partition's head is read from.
 -- Parameters: 1 stream · 2 partition · 3 first position · 4 stream · 5 partition · 6 first position · 7 moment (microseconds) ·
 --   8 how many at the most · 9 moment (microseconds) · 10 stream · 11 partition · 12 first position
--- The moment comes from the caller, who has compared the clock with another: MUST NOT be read here.
+-- The caller supplies the moment after checking the clock for jumps. The clock MUST NOT be read here.
 -- Reads: log, one probe where nothing is old enough; event and entity by primary key for records that were numbered
--- Writes: log, tenant_log · Locks: the rows that it removes, which nobody else locks
--- What a tenant's number comes from goes with its record, but for the tenant's last: the next number is one more than that.
--- committed_at never falls within a partition, so what is removed is its beginning, without holes.
+-- Writes: log, tenant_log · Locks: the rows that it removes, which no other statement locks
+-- A tenant_log row is removed with its record, except the tenant's last one, from which the next sequence number derives.
+-- committed_at never decreases within a partition, so the removed records are a prefix of it.
 -- Both deletes go by ctid: without statistics, a join compares every record of the partition with every row of the batch.
 -- Returns how many were removed, and the position behind the last of them.
 with oldest as materialized (

@@ -1,4 +1,5 @@
--- Tells that somebody waits for a child to apply an event, or that a look at it is worth while.
--- Parameters: 1 channel · 2 what is waited for (AwaitedWords)
--- Reads: nothing · Locks: the cluster's one lock of notifying commits, which must not wait for the disk: nothing is lost with it
+-- Notifies a child's owner that a caller waits for an event, or notifies waiting callers to check again.
+-- Parameters: 1 channel · 2 the awaited event (AwaitPayload)
+-- Reads: nothing · Locks: the cluster-wide lock of notifying commits. The commit is asynchronous, because it writes no
+--   data.
 select pg_catalog.set_config('synchronous_commit', 'off', true), pg_catalog.pg_notify(?, ?)

@@ -1,10 +1,11 @@
--- Reads which other session holds a lane's wake lock, and whose it is: so that only a dead node's is ended.
--- Parameters: 1 the lock's key (WakeNames)
--- Reads: pg_locks (this database, exclusive holders only: appends hold it shared, for the time of one expression), pg_stat_activity,
+-- Reads which other session holds a lane's wake lock and which node it belongs to, so that only a dead node's session
+--   is terminated.
+-- Parameters: 1 the lock's key (ChannelNames)
+-- Reads: pg_locks (this database, exclusive holders only: appends hold it shared for one expression), pg_stat_activity,
 --   node (small) · Locks: nothing
--- Returns the backend's pid, and number, counter and lease (milliseconds) of the node that it listens for; null for a session of nobody: a node
---   that left or was removed, or our own from before the connection was lost, of which the server has not heard that it is gone. A start that this role
---   may not see is taken for the right one.
+-- Returns the backend's pid, and the number, heartbeat and lease (milliseconds) of its node. These are null if the
+--   session belongs to no node: its node left or was removed, or it is this node's previous session, whose loss the
+--   server has not detected. A backend start time that this role may not see counts as matching.
 select l.pid, n.id, n.heartbeat, (extract(epoch from n.lease_length) * 1000)::bigint
   from (select ?::bigint as key) k
   join pg_catalog.pg_locks l

@@ -1,8 +1,8 @@
--- Ends the session of a dead node that holds a lane's wake lock in the way of the relay that leads the lane. While it stays, appends skip
+-- Terminates the session of a dead node that still holds a lane's wake lock. While that session exists, appends skip
 -- their notification.
--- Parameters: 1 the lock's key (WakeNames) · 2 the backend's pid (read-wake-holder.sql), which MUST still hold the lock: a pid is used again
+-- Parameters: 1 the lock's key (ChannelNames) · 2 the backend's pid (read-wake-holder.sql), which MUST still hold the lock: a pid is used again
 -- Reads: pg_locks · Locks: nothing
--- Returns how many sessions were told to end.
+-- Returns how many sessions were signalled.
 select count(*) filter (where pg_catalog.pg_terminate_backend(h.pid))
   from (select l.pid
           from (select ?::bigint as key) k

@@ -1,5 +1,5 @@
--- Adds differences to a rollup's totals: for each group its newest part that nobody else is writing is replaced by one that has the
--- difference in it; where all are being written, or there is none, the difference is a part of its own.
+-- Adds differences to a rollup's totals: for each group its newest part that is not locked is replaced by one that has the
+-- difference in it; where all are locked, or there is none, the difference is a part of its own.
 -- Parameters, one array entry per group: 1 tenant · 2 group · 3 entities · 4 amount as text; then: 5 rollup · 6 rollup
 -- Reads and writes: rollup_part, a backward probe of the primary key per group · Locks: the parts that it replaces, without waiting
 -- MUST skip what is locked: two partitions that meet in two groups would deadlock, and one hot group would serialise all of them.

@@ -1,4 +1,4 @@
--- Forgets what entities add to a rollup, so that it can be filled again from history.
+-- Deletes the entities' contributions to a rollup, before a rebuild.
 -- Parameters: 1 rollup
 -- Writes: rollup_member by the primary key · Locks: its rows
 delete from ${schema}.rollup_member where rollup = ?

@@ -1,4 +1,4 @@
--- Forgets a rollup's totals, so that it can be filled again from history.
+-- Deletes a rollup's totals, before a rebuild.
 -- Parameters: 1 rollup
 -- Writes: rollup_part by the primary key · Locks: its rows
 delete from ${schema}.rollup_part where rollup = ?

@@ -1,4 +1,4 @@
--- Tells what an appender lacks: one row for each right that is missing, as a GRANT would name it.
+-- Lists the privileges that an appender lacks: one row for each right that is missing, as a GRANT would name it.
 -- Parameters: none
 -- Reads: catalogs · Locks: nothing · Index: none needed
 select n.privilege || ' on ' || n.what as missing

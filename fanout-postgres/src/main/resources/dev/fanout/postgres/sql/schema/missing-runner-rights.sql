@@ -1,4 +1,4 @@
--- Tells what a process lacks that publishes, delivers and takes part in the election: one row for each right, as a GRANT would name it.
+-- Lists the privileges that a started node lacks: one row for each right, as a GRANT would name it.
 -- Parameters: none
 -- Reads: catalogs · Locks: nothing · Index: none needed
 select n.privilege || ' on ' || n.what as missing
