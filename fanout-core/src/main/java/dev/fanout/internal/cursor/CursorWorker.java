@@ -21,7 +21,6 @@ import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
 import dev.fanout.internal.runtime.Backoff;
-import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
@@ -37,13 +36,18 @@ import dev.fanout.spi.UnreadableException;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers one partition to one child. Each step reads a batch at the cursor, drops the records that the filter or the
- * gate rejects, delivers the rest, waits for every acknowledgement, and then writes a checkpoint (gates and cursor),
- * fenced by the lease.
+ * Delivers one partition to one child. Each step runs a pipeline:
+ *
+ * <ol>
+ *   <li><b>Select</b> a batch at the cursor ({@link SlabSelector}).
+ *   <li><b>Plan</b> it, dropping the records that the filter or the gate rejects ({@link SlabPlanner}).
+ *   <li><b>Deliver</b> the rest and wait for every acknowledgement ({@link DeliveryAttempt}).
+ *   <li><b>Checkpoint</b> the gates and the cursor, fenced by the lease ({@link SlabCheckpointer}). A transactional projection
+ *       commits its checkpoint during delivery, together with its own writes.
+ * </ol>
  *
  * <p>Delivery precedes the checkpoint, so a crash between them repeats events and never loses any. After a failure the
  * next step starts at the stored cursor; events acknowledged earlier are behind the cursor or their gate. The cursor
@@ -62,9 +66,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CursorWorker<T> implements Worker, LogCache.Reader {
 
-    /** A delayed child reads the database clock at least this often. */
-    private static final Duration LONGEST_SLEEP = Duration.ofSeconds(30);
-
     private static final int FIRST_SLAB = 512;
 
     /**
@@ -72,9 +73,6 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
      * call's timeout.
      */
     private static final int FIRST_PAGE = 8;
-
-    /** How long redelivery of parked events may run before the cursor gets a step. */
-    private static final Duration REPLAYED_AT_ONCE = Duration.ofSeconds(1);
 
     private final Lease lease;
     private final Attachment attachment;
@@ -93,19 +91,13 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     private final LeaseGuard leaseGuard;
     private final CursorReporter cursorReporter;
     private final Platform platform;
-    private final Backoff backoff;
+    private final CursorPacer pacer;
     private final Runnable signal;
     private final LogCache logCache;
     private final CacheInvalidation cacheInvalidation;
-    private final AtomicBoolean asked = new AtomicBoolean(true);
-
-    private volatile @Nullable Deadline sleep;
+    private final RedeliveryScheduler redeliveryScheduler;
 
     private boolean over;
-    private boolean lastWasFull;
-    private boolean lingered;
-    private @Nullable Deadline deadline;
-    private @Nullable Deadline replaying;
 
     /** Creates the worker. Running {@code signal} requests a step. */
     public CursorWorker(
@@ -153,7 +145,9 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
                 platform,
                 cursorState,
                 this::arrived);
-        this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
+        this.redeliveryScheduler = new RedeliveryScheduler(platform);
+        Backoff backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
+        this.pacer = new CursorPacer(platform, backoff);
         this.retryTracker = new RetryTracker(childRuntime.childHealth(), settings, backoff);
         this.slabSizer = new SlabSizer(memoryBudget, FIRST_SLAB);
         this.partitionReader = new PartitionReader(partition, attachment, cursorStores, logCache);
@@ -191,16 +185,15 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
 
     @Override
     public void grown() {
-        Deadline known = sleep;
         // Records published now cannot be due before the one that the worker is sleeping for.
-        if (known == null || known.isOver(platform.nanoTime())) {
+        if (!pacer.isSleeping()) {
             signal.run();
         }
     }
 
     /** Signals that a requeue or discard of parked events was requested. */
     public void asked() {
-        asked.set(true);
+        redeliveryScheduler.request();
         signal.run();
     }
 
@@ -225,8 +218,8 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         if (!leaseGuard.holds(lease)) {
             return NextStep.idleFor(settings.reconcileInterval());
         }
-        sleep = null;
-        Duration left = leftOfPause();
+        pacer.wake();
+        Duration left = pacer.remainingPause();
         if (!left.isZero()) {
             return NextStep.idleFor(left);
         }
@@ -237,12 +230,12 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
             if (cacheInvalidation.isRaised()) {
                 forget();
             }
-            Deadline turn = replaying;
-            if ((turn == null || !turn.isOver(platform.nanoTime())) && asked.getAndSet(false)) {
-                return replay();
+            if (redeliveryScheduler.tryClaimStep()) {
+                return redeliverParked();
             }
-            replaying = null;
-            return examine().orSooner(delivery.aside()).orSooner(asked.get() ? NextStep.NOW : NextStep.ON_SIGNAL);
+            return processBatch()
+                    .orSooner(delivery.aside())
+                    .orSooner(redeliveryScheduler.isRequested() ? NextStep.NOW : NextStep.ON_SIGNAL);
         } catch (StoreUnavailableException lost) {
             doubt();
             // The batch may have been too large for the network timeout.
@@ -276,16 +269,11 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
             return NextStep.NOW;
         }
         if (slabSizer.isSlowest()) {
-            return failing(Outcome.failed(tooMuch));
+            return pausePartition(Outcome.failed(tooMuch));
         }
         slabSizer.slower();
         cursorReporter.unreadable(cursorState.position(), slabSizer.records(), tooMuch);
         return NextStep.NOW;
-    }
-
-    private Duration leftOfPause() {
-        Deadline known = deadline;
-        return known == null ? Duration.ZERO : known.left(platform.nanoTime());
     }
 
     private void forget() {
@@ -293,14 +281,11 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         cursorState.forget();
         retryTracker.clear();
         slabSelector.forget();
-        asked.set(true);
+        redeliveryScheduler.request();
     }
 
     /** Processes one page of a requeue or discard request. */
-    private NextStep replay() throws Exception {
-        if (replaying == null) {
-            replaying = new Deadline(platform.nanoTime(), REPLAYED_AT_ONCE);
-        }
+    private NextStep redeliverParked() throws Exception {
         ParkedRedelivery.Page page;
         boolean done = false;
         try {
@@ -308,76 +293,94 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
             done = !page.worked();
         } finally {
             if (!done) {
-                asked.set(true);
+                redeliveryScheduler.request();
             }
         }
         return page.refusal()
-                .map(refusal -> DeliveryResult.isForAll(refusal) ? failing(refusal) : NextStep.NOW)
+                .map(refusal -> DeliveryResult.isForAll(refusal) ? pausePartition(refusal) : NextStep.NOW)
                 .orElse(NextStep.NOW);
     }
 
-    private NextStep examine() throws Exception {
-        retryTracker.passed(cursorState.at().position(), cursorState.ahead());
-        SlabSelector.View view = slabSelector.from(cursorState, retryTracker);
-        if (view.records().isEmpty()) {
-            lastWasFull = false;
-            return view.dueIn().map(this::sleepUntilDue).orElse(NextStep.ON_SIGNAL);
+    /** Runs the pipeline once: select, plan, deliver, checkpoint. */
+    private NextStep processBatch() throws Exception {
+        SlabSelector.View selection = select();
+        if (selection.records().isEmpty()) {
+            pacer.recordBatch(false);
+            return selection.dueIn().map(pacer::sleep).map(NextStep::after).orElse(NextStep.ON_SIGNAL);
         }
-        if (isWorthFattening(view.records())) {
-            lingered = true;
+        if (pacer.tryLinger(selection.records().size(), slabSizer.records())) {
             return NextStep.after(settings.linger());
         }
-        lingered = false;
-        lastWasFull = !view.isFar() && view.slab() >= slabSizer.records();
-        return deliver(view, platform.nanoTime());
+        pacer.recordBatch(!selection.isFar() && selection.slab() >= slabSizer.records());
+
+        Batch<T> batch = plan(selection);
+        DeliveryAttempt<T> attempt = deliver(batch);
+        Progress progress = checkpoint(batch, attempt);
+
+        slabSelector.took(selection, attempt, platform.nanoTime() - batch.begun());
+        return scheduleNext(batch, attempt, progress);
     }
 
-    private NextStep sleepUntilDue(Duration dueIn) {
-        Duration length = dueIn.compareTo(LONGEST_SLEEP) < 0 ? dueIn : LONGEST_SLEEP;
-        sleep = new Deadline(platform.nanoTime(), length);
-        return NextStep.after(length);
+    private SlabSelector.View select() {
+        retryTracker.passed(cursorState.at().position(), cursorState.ahead());
+        return slabSelector.from(cursorState, retryTracker);
     }
 
-    /** Returns whether to wait for a small batch to grow. A busy cursor waits once; an idle one never waits. */
-    private boolean isWorthFattening(List<LogRecord> slab) {
-        return lastWasFull && !lingered && slab.size() < slabSizer.records() / 4;
-    }
-
-    private NextStep deliver(SlabSelector.View view, long begun) throws Exception {
-        SlabPlanner slabPlanner = new SlabPlanner(
-                view, filterRunner, cursorState, retryTracker, childRuntime.latestOnly(), platform, begun);
-        SlabPlan plan = slabPlanner.plan();
-        SlabCheckpointer<T> steps = new SlabCheckpointer<>(
+    private Batch<T> plan(SlabSelector.View selection) {
+        long begun = platform.nanoTime();
+        SlabPlanner planner = new SlabPlanner(
+                selection, filterRunner, cursorState, retryTracker, childRuntime.latestOnly(), platform, begun);
+        SlabPlan plan = planner.plan();
+        SlabCheckpointer<T> checkpointer = new SlabCheckpointer<>(
                 plan, cursorState, childRuntime, this::arrived, parkedRedelivery.parkedUpTo(plan.first()));
-        Iterator<List<Due>> shares = slabSelector.shares(slabPlanner, retryTracker.entities());
-        DeliveryAttempt<T> deliveryAttempt = new DeliveryAttempt<>(
-                plan, shares, delivery, steps, retryTracker, () -> leaseGuard.holds(lease), platform);
-        deliveryAttempt.run();
-        List<Poison> poison = poison(plan, deliveryAttempt, begun);
+        return new Batch<>(selection, planner, checkpointer, begun);
+    }
+
+    private DeliveryAttempt<T> deliver(Batch<T> batch) throws Exception {
+        Iterator<List<Due>> chunks = slabSelector.shares(batch.planner(), retryTracker.entities());
+        DeliveryAttempt<T> attempt = new DeliveryAttempt<>(
+                batch.plan(),
+                chunks,
+                delivery,
+                batch.checkpointer(),
+                retryTracker,
+                () -> leaseGuard.holds(lease),
+                platform);
+        attempt.run();
+        return attempt;
+    }
+
+    /** Parks poison entities, and stores whatever the delivery has not already committed. */
+    private Progress checkpoint(Batch<T> batch, DeliveryAttempt<T> attempt) {
+        SlabPlan plan = batch.plan();
+        List<Poison> poison = parkPoison(plan, attempt, batch.begun());
         if (plan.hasNews(cursorState.at().position()) || !poison.isEmpty()) {
-            Advance step = steps.step(poison.stream().map(Poison::blocked).toList());
+            Advance step = batch.checkpointer()
+                    .step(poison.stream().map(Poison::blocked).toList());
             cursorState.writeOnly(step);
-            steps.written(step);
+            batch.checkpointer().written(step);
             cursorReporter.parked(poison);
         }
         int before = cursorState.ahead().size();
         cursorState.ahead().putAll(plan.ahead());
-        slabSelector.took(view, deliveryAttempt, platform.nanoTime() - begun);
-        boolean standsStill = !deliveryAttempt.hasSucceeded()
-                && poison.isEmpty()
-                && cursorState.ahead().size() == before;
-        Outcome refusal = deliveryAttempt.refusal();
-        if (refusal != null && (deliveryAttempt.isOver() || (standsStill && retryTracker.isSuspect()))) {
-            return failing(refusal);
+        return new Progress(!poison.isEmpty(), cursorState.ahead().size() != before);
+    }
+
+    /** Reports the result of a batch, and decides whether to continue, wait for a retry or pause the partition. */
+    private NextStep scheduleNext(Batch<T> batch, DeliveryAttempt<T> attempt, Progress progress) {
+        boolean stalled = !attempt.hasSucceeded() && !progress.parked() && !progress.settledAhead();
+        Outcome refusal = attempt.refusal();
+        if (refusal != null && (attempt.isOver() || (stalled && retryTracker.isSuspect()))) {
+            return pausePartition(refusal);
         }
-        report(refusal == null ? slabPlanner.refusal() : refusal, !poison.isEmpty());
-        return standsStill && plan.settledFromStart() == 0
-                ? retryTracker.rest(view.dueIn(), platform.nanoTime())
+        report(refusal == null ? batch.planner().refusal() : refusal, progress.parked());
+        return stalled && batch.plan().settledFromStart() == 0
+                ? retryTracker.rest(batch.selection().dueIn(), platform.nanoTime())
                 : NextStep.NOW;
     }
 
     /** Selects the entities to park, and marks them as parked in the plan. */
-    private List<Poison> poison(SlabPlan plan, DeliveryAttempt<T> deliveryAttempt, long begun) {
+    private List<Poison> parkPoison(SlabPlan plan, DeliveryAttempt<T> deliveryAttempt, long begun) {
         boolean alone =
                 !deliveryAttempt.hasSucceeded() && slabSelector.isTooQuiet(plan, retryTracker, attachment.isCopy());
         boolean cramped = !deliveryAttempt.hasSucceeded() && slabSelector.isFull(cursorState);
@@ -398,11 +401,8 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     }
 
     /** Pauses the whole partition, because nothing succeeds or the projection asked for a pause. */
-    private NextStep failing(Outcome refusal) {
-        Duration length = refusal instanceof Outcome.Retry retry
-                ? DeliveryResult.pause(retry)
-                : backoff.pause(cursorReporter.failures() + 1);
-        deadline = new Deadline(platform.nanoTime(), length);
+    private NextStep pausePartition(Outcome refusal) {
+        Duration length = pacer.pause(refusal, cursorReporter.failures() + 1);
         cursorReporter.failed(refusal, cursorState.position(), length);
         return NextStep.after(length);
     }
@@ -411,4 +411,16 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         childRuntime.wrote(step);
         cursorReporter.written(step, acknowledged);
     }
+
+    /** A planned batch. {@code begun} is the monotonic time at which planning started. */
+    private record Batch<T>(
+            SlabSelector.View selection, SlabPlanner planner, SlabCheckpointer<T> checkpointer, long begun) {
+
+        SlabPlan plan() {
+            return planner.plan();
+        }
+    }
+
+    /** Whether a step parked an entity, and whether it settled more records ahead of the cursor. */
+    private record Progress(boolean parked, boolean settledAhead) {}
 }
