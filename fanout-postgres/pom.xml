@@ -40,25 +40,14 @@
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
     </dependency>
-    <!--
-      Optional, because Spring Boot runs Flyway on the application's own schema whenever flyway-core is on the class path.
-      Without it, Migrations applies the same files and writes the same history.
-    -->
+    <!-- UnusedFlywayRemover stops Spring Boot 3 from running Flyway in an application that does not use it. -->
     <dependency>
       <groupId>org.flywaydb</groupId>
       <artifactId>flyway-core</artifactId>
-      <optional>true</optional>
     </dependency>
-    <!-- Inert without flyway-core. An application that declares only flyway-core needs it. -->
     <dependency>
       <groupId>org.flywaydb</groupId>
       <artifactId>flyway-database-postgresql</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>org.flywaydb</groupId>
-          <artifactId>flyway-core</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <!--
       An empty jar whose version Spring Boot manages. On Boot 3.5, where Jackson 3 cannot link against the pinned
@@ -81,6 +70,11 @@
       </exclusions>
     </dependency>
     <!-- for dev.fanout.spring alone -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-context</artifactId>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-jdbc</artifactId>

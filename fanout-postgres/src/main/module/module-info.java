@@ -11,6 +11,7 @@ open module dev.fanout.postgres {
     requires static jakarta.persistence;
     requires static org.jspecify;
     requires static spring.beans;
+    requires static spring.context;
     requires static spring.core;
     requires static spring.jdbc;
     requires static spring.orm;

@@ -52,6 +52,13 @@
         <host>starter-flyway</host>
         <sources>starter-host</sources>
       </properties>
+      <build>
+        <resources>
+          <resource>
+            <directory>@project.basedir@/src/it/flyway-resources</directory>
+          </resource>
+        </resources>
+      </build>
       <dependencies>
         <dependency>
           <groupId>dev.fanout</groupId>
@@ -62,10 +69,7 @@
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-web</artifactId>
         </dependency>
-        <dependency>
-          <groupId>org.flywaydb</groupId>
-          <artifactId>flyway-core</artifactId>
-        </dependency>
+        <!-- This application relies on the Flyway that fanout brings. -->
       </dependencies>
     </profile>
     <profile>

@@ -52,6 +52,13 @@
         <host>starter-flyway</host>
         <sources>starter-host</sources>
       </properties>
+      <build>
+        <resources>
+          <resource>
+            <directory>@project.basedir@/src/it/flyway-resources</directory>
+          </resource>
+        </resources>
+      </build>
       <dependencies>
         <dependency>
           <groupId>dev.fanout</groupId>

@@ -128,7 +128,7 @@ class PackagingTest {
     @Test
     void an_application_module_needs_to_require_only_the_store() throws Exception {
         Path modules = folder.resolve("modules");
-        String optional = "|spring-(beans|core|jdbc|orm|tx).*|jakarta.persistence.*|checker-qual.*";
+        String optional = "|spring-(beans|context|core|jdbc|orm|tx).*|jakarta.persistence.*|checker-qual.*";
         String compilePath = modules + File.pathSeparator + joined(jars(RUNTIME + optional));
         for (String name : List.of("fanout-core", "fanout-postgres")) {
             Path source = Path.of("../..", name, "src/main");
