@@ -79,7 +79,8 @@ final class FlywayUsage {
         if (source instanceof EnumerablePropertySource<?> enumerable) {
             // Also matches SPRING_FLYWAY_LOCATIONS, with or without an environment prefix.
             return Arrays.stream(enumerable.getPropertyNames())
-                    .anyMatch(name -> name.toLowerCase(Locale.ROOT).replace('_', '.').contains("spring.flyway."));
+                    .anyMatch(name ->
+                            name.toLowerCase(Locale.ROOT).replace('_', '.').contains("spring.flyway."));
         }
         return Stream.of("enabled", "locations", "locations[0]", "url", "user", "schemas", "baseline-on-migrate")
                 .anyMatch(name -> source.containsProperty("spring.flyway." + name));
@@ -122,11 +123,13 @@ final class FlywayUsage {
         Class<?> details = load(BOOT_FLYWAY + "FlywayConnectionDetails");
         return applicationBeans(details)
                 .map(name -> beans.getType(name, false))
-                .anyMatch(type -> type == null || type.isInterface() || !type.getName().startsWith(BOOT));
+                .anyMatch(type ->
+                        type == null || type.isInterface() || !type.getName().startsWith(BOOT));
     }
 
     private boolean hasDataSource() throws ClassNotFoundException {
-        Class<? extends Annotation> qualifier = load(BOOT_FLYWAY + "FlywayDataSource").asSubclass(Annotation.class);
+        Class<? extends Annotation> qualifier =
+                load(BOOT_FLYWAY + "FlywayDataSource").asSubclass(Annotation.class);
         return applicationBeans(DataSource.class)
                 .anyMatch(name -> beans.findAnnotationOnBean(name, qualifier, false) != null);
     }

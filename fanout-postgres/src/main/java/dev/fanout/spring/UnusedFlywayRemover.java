@@ -38,7 +38,8 @@ final class UnusedFlywayRemover implements ApplicationContextInitializer<Configu
         if (NativeDetector.inNativeImage() || SpringProperties.getFlag("spring.aot.enabled")) {
             return;
         }
-        // A post-processor added here runs before all post-processor beans. Those may still add properties, so the removal
+        // A post-processor added here runs before all post-processor beans. Those may still add properties, so the
+        // removal
         // is a bean with its own order.
         context.addBeanFactoryPostProcessor(beans -> {
             if (beans.containsBeanDefinition(AUTO_CONFIGURATION) && !beans.containsSingleton(Removal.class.getName())) {
@@ -63,7 +64,8 @@ final class UnusedFlywayRemover implements ApplicationContextInitializer<Configu
                     autoConfigured.add(name);
                 }
             }
-            if (beans instanceof BeanDefinitionRegistry registry && !new FlywayUsage(context, autoConfigured).exists()) {
+            if (beans instanceof BeanDefinitionRegistry registry
+                    && !new FlywayUsage(context, autoConfigured).exists()) {
                 autoConfigured.forEach(registry::removeBeanDefinition);
                 LoggerFactory.getLogger(UnusedFlywayRemover.class)
                         .debug("Removed Spring Boot's Flyway beans because the application has no Flyway migrations or"
@@ -75,7 +77,8 @@ final class UnusedFlywayRemover implements ApplicationContextInitializer<Configu
         private static boolean isAutoConfigured(BeanDefinition definition) {
             return Stream.of(definition.getBeanClassName(), definition.getFactoryBeanName())
                     .filter(Objects::nonNull)
-                    .anyMatch(name -> name.startsWith(AUTO_CONFIGURATION) || name.startsWith(ENDPOINT_AUTO_CONFIGURATION));
+                    .anyMatch(name ->
+                            name.startsWith(AUTO_CONFIGURATION) || name.startsWith(ENDPOINT_AUTO_CONFIGURATION));
         }
     }
 }

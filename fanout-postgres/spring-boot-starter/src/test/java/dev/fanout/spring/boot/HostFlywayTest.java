@@ -32,8 +32,8 @@ import org.springframework.boot.Banner;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.DeferredImportSelector;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.core.env.MapPropertySource;
@@ -113,7 +113,8 @@ class HostFlywayTest {
     @EnabledIf("isBoot3")
     void migrations_in_a_custom_location_run(String property) throws IOException {
         writeMigration("custom");
-        var source = new SystemEnvironmentPropertySource("host-systemEnvironment", Map.of(property, "classpath:custom"));
+        var source =
+                new SystemEnvironmentPropertySource("host-systemEnvironment", Map.of(property, "classpath:custom"));
 
         assertMigrates(context -> context.getEnvironment().getPropertySources().addLast(source));
     }
@@ -170,9 +171,8 @@ class HostFlywayTest {
                 () -> type.cast(java.lang.reflect.Proxy.newProxyInstance(
                         type.getClassLoader(),
                         new Class<?>[] {type},
-                        (proxy, method, arguments) -> method.getDeclaringClass() == Object.class
-                                ? method.invoke(type, arguments)
-                                : null)));
+                        (proxy, method, arguments) ->
+                                method.getDeclaringClass() == Object.class ? method.invoke(type, arguments) : null)));
     }
 
     private void assertMigrates(Consumer<GenericApplicationContext> setup) throws IOException {
@@ -200,7 +200,8 @@ class HostFlywayTest {
                         .bannerMode(Banner.Mode.OFF)
                         .properties(properties)
                         .initializers((GenericApplicationContext starting) -> {
-                            starting.registerBean(DataSource.class, database::dataSource, bean -> bean.setDestroyMethodName(""));
+                            starting.registerBean(
+                                    DataSource.class, database::dataSource, bean -> bean.setDestroyMethodName(""));
                             setup.accept(starting);
                         })
                         .run()) {
