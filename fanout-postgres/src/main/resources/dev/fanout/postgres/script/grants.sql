@@ -1,5 +1,5 @@
 
--- Three roles that can't log in. Make the application's role a member: grant ${roles}_appender to <role>.
+-- Three roles without login. Make the application's role a member: grant ${roles}_appender to <role>.
 do $$
 begin
     if not exists (select from pg_catalog.pg_roles where rolname = '${roles}_reader') then
@@ -16,14 +16,15 @@ $$;
 grant ${roles}_reader to ${roles}_appender;
 grant ${roles}_appender to ${roles}_runner;
 
--- A reader sees how far everything is, and nothing of what was appended but the entities that are behind. When other people's
--- transactions began is seen by members of pg_read_all_stats only: grant pg_read_all_stats to ${roles}_reader.
+-- A reader sees progress and lag, but no appended data except which entities lag. To see when other roles' transactions began, it
+-- also needs:
+-- grant pg_read_all_stats to ${roles}_reader.
 grant usage on schema ${schema} to ${roles}_reader;
 grant select on ${schema}.lag, ${schema}.divergence, ${schema}.audit, ${schema}.blockers, ${schema}.progress, ${schema}.backlog
    to ${roles}_reader;
 grant execute on function ${schema}.span to ${roles}_reader;
 
--- An appender appends and finds. Streams and children are stored by the first runner that starts.
+-- An appender appends events and finds entities. The first runner to start stores the streams and children.
 grant select on ${schema}.flyway_schema_history, ${schema}.stream, ${schema}.attachment, ${schema}.tenant_work to ${roles}_appender;
 grant select, insert, update on ${schema}.entity to ${roles}_appender;
 grant select, insert on ${schema}.event to ${roles}_appender;
@@ -31,7 +32,7 @@ grant insert on ${schema}.outbox to ${roles}_appender;
 grant usage on all sequences in schema ${schema} to ${roles}_appender;
 grant execute on all functions in schema ${schema} to ${roles}_appender;
 
--- It also asks how far everything is, and waits for children: none of that writes.
+-- An appender also reads lag and waits for children; both are read-only.
 grant select on ${schema}.node, ${schema}.lease, ${schema}.incarnation, ${schema}.frontier, ${schema}.cursor, ${schema}.gate,
    ${schema}.parked_entity, ${schema}.parked_event, ${schema}.failure, ${schema}.tenant_log, ${schema}.rebuild, ${schema}.rebuild_place,
    ${schema}.pruned to ${roles}_appender;
@@ -53,7 +54,7 @@ grant select, insert, update, delete on ${schema}.queue_behind to ${roles}_runne
 grant insert, delete on ${schema}.queue_block, ${schema}.queue_undecided to ${roles}_runner;
 grant delete on ${schema}.queue, ${schema}.queue_instance to ${roles}_runner;
 
--- Both register instances of queues, and work off what waits for them.
+-- Appenders and runners both register queue instances and consume their items.
 grant select, insert, update on ${schema}.queue, ${schema}.queue_instance to ${roles}_appender;
 grant select, insert on ${schema}.queue_behind to ${roles}_appender;
 grant select, update on ${schema}.queue_block to ${roles}_appender;
@@ -64,5 +65,6 @@ grant select, insert, update, delete on ${schema}.queue_item, ${schema}.queue_fl
 grant select, insert, update, delete on ${schema}.rollup_member, ${schema}.rollup_part to ${roles}_runner;
 grant select on ${schema}.rollup_total to ${roles}_appender;
 
--- Runners end the backend of a dead one that still blocks them. Members of one role may do that to each other; where
--- runners log in as different roles, also: grant pg_signal_backend to ${roles}_runner.
+-- A runner terminates the backend of a dead runner that blocks it. This is allowed within one login role. If runners log in as
+-- different roles, also run:
+-- grant pg_signal_backend to ${roles}_runner.

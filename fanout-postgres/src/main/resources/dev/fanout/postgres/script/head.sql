@@ -1,4 +1,4 @@
--- The schema of fanout, for whoever administers the database. Run it as the owner-to-be, in one transaction:
+-- Installs fanout's schema. Run it as the schema's future owner, in one transaction:
 --   psql -1 -v ON_ERROR_STOP=1 -f this-file
 -- Applications then open the store in the mode VALIDATE, as members of ${roles}_appender (append only) or ${roles}_runner
 -- (append, relay and projections).

@@ -1,5 +1,5 @@
 
--- What Flyway would have written, so that the library sees what was done, and can migrate from here later.
+-- Flyway's history table, so that the library can validate the schema and apply later migrations.
 create table if not exists ${schema}.flyway_schema_history (
     installed_rank integer       not null constraint flyway_schema_history_pk primary key,
     version        varchar(50),

@@ -1,13 +1,13 @@
--- Removes items that are done from their lines.
--- Parameters: 1 instances (bigint[]) · 2 and 3 where the items of each begin and end in 5 (integer[], from 1) · 4 when the newest of each
---   had been put into the line (microseconds, bigint[]) · 5 items (bigint[]) · 6 how many these are
--- Returns one row: null if all were there, otherwise those that were (bigint[]). The others may be held (settle-held.sql), or somebody
---   else has them.
+-- Deletes acknowledged items from their instance queues.
+-- Parameters: 1 instances (bigint[]) · 2 and 3 start and end of each instance's items in 5 (integer[], 1-based) · 4 enqueue time
+--   of each instance's newest item (microseconds, bigint[]) · 5 items (bigint[]) · 6 item count
+-- Returns one row: null if all items were found, otherwise those found (bigint[]). The rest are in queue_held (see
+--   settle-held.sql) or belong to another consumer.
 -- Reads: queue_item by primary key, one scan for each instance · Writes: queue_item (delete) · Locks: those rows
--- No lease is looked at, and need not be: an item is handed out of the line once, and leaves it when somebody else is to have it. So the
--- row itself says whose it is, and of two that remove it at once one finds it gone.
--- The time MUST be compared: a crash may lose a fan-out that had been claimed from already, and then its numbers come again with other
--- events. Those are younger.
+-- Needs no lease check: an item is claimed from queue_item once and leaves the table before it is redelivered. The row itself
+-- proves ownership, and only one of two concurrent deletes finds it.
+-- MUST compare the enqueue time: a crash can lose a fan-out whose items were already claimed, and newer events then reuse their
+-- numbers.
 with gone as (
     delete from ${schema}.queue_item q
      where q.ctid = any (array(

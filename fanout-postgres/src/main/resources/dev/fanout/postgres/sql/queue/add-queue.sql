@@ -1,4 +1,4 @@
--- Makes the row of a queue, if its child is attached and it has none yet.
+-- Inserts a queue's row if its child is attached and the row does not exist.
 -- Parameters: 1 child
 -- Reads: attachment by attachment_child_key · Writes: queue · Locks: waits for an uncommitted row of the same name
 insert into ${schema}.queue (name)

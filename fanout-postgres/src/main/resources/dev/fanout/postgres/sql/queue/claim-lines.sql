@@ -1,16 +1,16 @@
--- Claims of lines in order (FIFO) of which nothing is in flight and nothing held, in turn, until there are enough items.
--- Parameters: 1 how many items at the most · 2 instances (bigint[]) · 3 as 1 · 4 lease (microseconds)
--- Returns instance, item, 1 (its first attempt), entity, version, in the order of the lines; and when the newest of them was put into its
---   line (microseconds).
+-- Claims items in bulk from FIFO instances that have no in-flight items and no queue_held rows, visiting them in order up to the
+-- limit.
+-- Parameters: 1 item limit · 2 instances (bigint[]) · 3 as 1 · 4 lease (microseconds)
+-- Returns instance, item, 1 (the attempt), entity, version and the newest item's enqueue time (microseconds), in instance order.
 -- Reads: queue_flight by its last entry, queue_instance and queue_held by one probe, queue_item from the floor on, no more than is claimed
--- Writes: queue_flight, one row for each line · Locks: the row that it replaces; a line that another claims is passed over
--- A line in any other state gives nothing here: claim-odd-lines.sql takes care of it.
--- The step MUST be read first and the row locked by it: one that was replaced is gone then, and so a claim that saw an older state of
--- the line takes nothing. All else may be read in the statement's snapshot: what was in flight then and is settled by now only makes this
--- claim pass over the line.
--- Nothing is sorted or hashed on the way: with the limit, lines behind the last one that is needed are not even looked at. What was handed
--- out last is looked for as a range, in one go: item by item it would cost as much as the rest.
--- OFFSET keeps the probes probes, as in enqueue.sql.
+-- Writes: queue_flight, one row per instance · Locks: the replaced row; skips instances that another consumer is claiming
+-- claim-odd-lines.sql handles instances in any other state.
+-- MUST read the step first and lock the row by it: a replaced row no longer exists, so a claim that saw stale state takes
+-- nothing. Everything else may come from the statement's snapshot: an item acknowledged since then only makes this claim skip the
+-- instance.
+-- The plan has no sort or hash, so it stops reading instances at the limit. The previous claim's items are checked with one range
+-- scan; checking them individually would double the cost.
+-- OFFSET keeps the subqueries as index probes, as in enqueue.sql.
 with item as materialized (
     select w.instance, f.place, f.step, q.no, q.entity_no, q.version, q.enqueued_at
       from (select ?::integer as most offset 0) p

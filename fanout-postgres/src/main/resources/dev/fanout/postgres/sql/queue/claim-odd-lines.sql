@@ -1,10 +1,9 @@
--- Claims of lines in any state, in turn, until there are enough items: claim_each in V3.
--- Parameters: 1 instances (bigint[]) · 2 how many items at the most · 3 lease (microseconds) · 4 how many failures make an item dead
--- Returns the columns of claim-lines.sql. Its commit waits for the disk (commit-durably.sql), so that no later item can have the numbers:
---   the last column says for ever.
--- Reads, writes, locks: as claim_line does for each line that is needed. Most have nothing to give, and a few probes tell: nothing is there from
---   the floor on, nor held; or all that may be in flight is, with leases that are not over. claim_line would take as many statements as
---   for a full one.
+-- Claims items from instances in any state, one instance at a time, up to the limit. See claim_each in V3.
+-- Parameters: 1 instances (bigint[]) · 2 item limit · 3 lease (microseconds) · 4 failure limit
+-- Returns the columns of claim-lines.sql. The commit is durable (commit-durably.sql), so item numbers cannot be reused and the
+--   last column imposes no time bound.
+-- Reads, writes, locks: as claim_line, for each instance needed. A few probes first rule out instances that are empty or at their
+--   in-flight limit with unexpired leases, because claim_line costs as many statements for those as for a full one.
 select c.instance, c.no, c.attempt, c.entity_no, c.version, 100000000000000000
   from ${schema}.claim_each(
        array(select w.instance

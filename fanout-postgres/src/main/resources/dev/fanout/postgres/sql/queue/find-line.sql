@@ -1,5 +1,5 @@
 -- Finds an instance of a queue by its name.
--- Parameters: 1 queue's name · 2 tenant · 3 id
+-- Parameters: 1 queue name · 2 tenant · 3 id
 -- Returns number, tenant, id.
 -- Reads: queue_instance by queue_instance_id · Locks: nothing
 select i.no, i.tenant, i.id

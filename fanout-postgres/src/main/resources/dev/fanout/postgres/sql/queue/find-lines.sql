@@ -1,10 +1,10 @@
--- Finds instances of a queue of which something waits, in the order of their numbers.
--- Parameters: 1 behind which instance · 2 queue's name · 3 how many at the most
+-- Finds a queue's instances that have pending items, ordered by number.
+-- Parameters: 1 instance number to start after · 2 queue name · 3 limit
 -- Returns number, tenant, id.
--- Reads: queue_item by one probe for each instance of any queue that has items; queue_held, what is due of it · Locks: nothing
--- The probes go from one instance to the next and never along a line, so depth costs nothing. Under a held snapshot they read the dead
--- rows of lines that were worked off since: whoever asks remembers the answer, and asks seldom.
--- Where to begin MUST be a subquery: as a join it becomes a filter, for which all items of the lines before are read.
+-- Reads: queue_item, one probe per non-empty instance of any queue; due rows of queue_held · Locks: nothing
+-- The scan skips from instance to instance, so queue depth does not affect its cost. While an old snapshot is open, it also reads
+-- the dead rows of drained instances, so callers cache the result and poll rarely.
+-- The start MUST be a subquery: as a join it becomes a filter that reads every item of the preceding instances.
 with recursive asked as materialized (
     select ?::bigint as last, (select q.no from ${schema}.queue q where q.name = ?) as queue, ?::integer as most
 ), line (instance) as (
@@ -13,7 +13,7 @@ with recursive asked as materialized (
     select n.instance from line l
      cross join lateral (select i.instance from ${schema}.queue_item i where i.instance > l.instance order by i.instance, i.no limit 1) n
 ), waiting as (
-    -- in the order in which the probes find them, so that it ends with the last that is wanted
+    -- In probe order, so that the scan stops at the limit.
     select i.no, i.tenant, i.id
       from line l
      cross join lateral (select i.no, i.tenant, i.id, i.queue, i.removed_at from ${schema}.queue_instance i where i.no = l.instance limit 1) i

@@ -1,7 +1,7 @@
--- Lists dead items of instances, of each those that died first in front.
--- Parameters: 1 how many of each at the most · 2 instances (bigint[])
+-- Lists the dead items of each instance, earliest death first.
+-- Parameters: 1 limit per instance · 2 instances (bigint[])
 -- Returns item, attempts, when it died (microseconds), cause, entity, version, instance.
--- Reads: queue_held by queue_held_dead, that many entries per instance at the most · Locks: nothing
+-- Reads: queue_held by queue_held_dead, at most that many entries per instance · Locks: nothing
 select d.no, d.attempts, (date_part('epoch', d.held_at) * 1000000)::bigint, d.cause, d.entity_no, d.version, n.instance
   from (select ?::integer as most) m
  cross join unnest(?::bigint[]) n (instance)

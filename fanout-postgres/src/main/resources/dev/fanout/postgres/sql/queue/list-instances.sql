@@ -1,7 +1,7 @@
--- Lists a tenant's instances of a queue, for people.
--- Parameters: 1 queue's name · 2 tenant · 3 how many at the most
+-- Lists a tenant's instances of a queue, for operators.
+-- Parameters: 1 queue name · 2 tenant · 3 limit
 -- Reads: queue, queue_instance by queue_instance_id, queue_behind by queue_behind_instance, queue_block by primary key · Locks: nothing
--- Of several partitions in which it is behind, the state that needs most attention is told.
+-- If an instance lags in several partitions, reports the most severe state.
 select i.id, i.policy, i.in_flight, i.depth_limit, i.filter::text, i.function, i.config::text, b.state, b.cause, i.lost, i.discarded
   from ${schema}.queue_instance i
   left join lateral (select k.state, k.cause

@@ -1,5 +1,5 @@
 -- Locks a queue, and then one of its instances.
--- Parameters: 1 queue's name · 2 tenant · 3 id
+-- Parameters: 1 queue name · 2 tenant · 3 id
 -- Returns the instance's number.
 -- Reads: queue, queue_instance by queue_instance_id · Locks: both rows, to the end of the transaction
 select i.no from ${schema}.queue_instance i

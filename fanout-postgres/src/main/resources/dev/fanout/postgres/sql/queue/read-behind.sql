@@ -1,4 +1,4 @@
--- Reads which instances of a queue are not where its cursor is.
+-- Reads the instances that lag behind their queue's cursor.
 -- Parameters: 1 attachment · 2 partition
 -- Reads: queue_behind by primary key · Locks: nothing
 select b.instance, b.position, b.state, b.change, b.attempts, b.cause

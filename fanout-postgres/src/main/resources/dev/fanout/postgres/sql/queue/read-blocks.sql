@@ -1,5 +1,5 @@
 -- Reads which entities of a partition are blocked for instances of a queue.
--- Parameters: 1 queue's name · 2 partition
+-- Parameters: 1 queue name · 2 partition
 -- Reads: queue, queue_block by queue_block_place · Locks: nothing
 select b.instance, b.entity_no, b.attempts, b.parked, b.cause
   from ${schema}.queue_block b

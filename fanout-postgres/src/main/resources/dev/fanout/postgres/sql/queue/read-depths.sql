@@ -1,8 +1,8 @@
--- Counts what waits for instances, and tells since when.
--- Parameters: 1 queue's name · 2 tenant · 3 id, null for all of the tenant's · 4 as 3 · 5 how many instances at the most
--- Returns tenant, id, how many items wait or are in flight, how many are dead, since when the oldest of the first waits
---   (microseconds ago; 0 where there is none).
--- Reads: queue_item from the floor of each line on, row by row; queue_held · Locks: nothing
+-- Reads the depth and oldest item age of instances.
+-- Parameters: 1 queue name · 2 tenant · 3 id, or null for all · 4 as 3 · 5 instance limit
+-- Returns tenant, id, count of pending and in-flight items, count of dead items, age of the oldest live item (microseconds; 0 if
+--   none).
+-- Reads: queue_item from the floor of each instance on, row by row; queue_held · Locks: nothing
 select i.tenant, i.id, l.items + h.items, h.dead,
        coalesce((date_part('epoch', clock_timestamp() - least(l.oldest, h.oldest)) * 1000000)::bigint, 0)
   from (select i.no, i.tenant, i.id

@@ -1,7 +1,8 @@
--- Reads from when on a stream still holds everything, where it has removed records.
+-- Reads the time from which a stream's log is complete, if retention has removed records.
 -- Parameters: 1 stream
 -- Reads: stream, log: one probe of the primary key per partition · Locks: nothing
--- Returns, in microseconds, when the oldest record was published of the partition that has removed most; null if none has removed any.
+-- Returns the publication time (microseconds) of the oldest record in the most truncated partition; null if no record was
+--   removed.
 select (date_part('epoch', max(o.committed_at)) * 1000000)::bigint
   from ${schema}.stream s
  cross join lateral generate_series(0, s.partitions - 1) p (partition)

@@ -1,6 +1,6 @@
 -- Reads undecided events of an instance and an entity, in version order.
--- Parameters: 1 instance · 2 entity · 3 the version behind which to begin · 4 how many at the most · 5 bytes of payload at the most
--- Returns the columns of read-log.sql; committed_at is 0. The first event comes in any case.
+-- Parameters: 1 instance · 2 entity · 3 the version to start after · 4 limit · 5 payload byte limit
+-- Returns the columns of read-log.sql; committed_at is 0. The first event is always returned.
 -- Reads: queue_undecided by a range of the primary key; event and entity by one probe per event · Locks: nothing
 select s.position, 0::bigint, s.entity_no, s.version, s.size, s.id, s.type, s.deleted, s.headers::text,
        (date_part('epoch', s.occurred_at) * 1000000)::bigint, t.tenant, t.type, t.id, s.payload::text, s.tenant_seq

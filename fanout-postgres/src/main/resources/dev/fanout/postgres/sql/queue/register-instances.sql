@@ -1,13 +1,13 @@
--- Stores instances of a queue, new or changed.
--- Parameters: 1 attachment · 2 stream · 3 tenants (text[]) · 4 ids (text[]) · 5 policies (text[]) · 6 in flight (integer[]) · 7 depth limits
---   (integer[]) · 8 filters (text[]) · 9 functions (text[]) · 10 configs (text[]) · 11 from when on (text[]: a moment; null for the tail) ·
---   12 queue
+-- Inserts or updates instances of a queue.
+-- Parameters: 1 attachment · 2 stream · 3 tenants (text[]) · 4 ids (text[]) · 5 policies (text[]) · 6 in-flight limits
+--   (integer[]) · 7 depth limits (integer[]) · 8 filters (text[]) · 9 functions (text[]) · 10 configs (text[]) · 11 start times
+--   (text[]; null for the tail) · 12 queue
 -- Reads: queue_instance by queue_instance_id; stream, log · Writes: queue_instance, queue_behind, queue_flight · Locks: those rows
--- MUST follow lock-queue.sql in its transaction, as a statement of its own: its snapshot shows what the lock's last holder committed,
--- and the numbers are drawn under the lock.
--- Where an instance starts counts only when it is new: then it is behind from the start, with a position in each partition.
--- Returns how many are new, and whether any is behind, so that owners have to be told.
--- Instances that are there are locked by number before they are changed, as the fan-out locks them.
+-- MUST follow lock-queue.sql as a separate statement in the same transaction, so that it sees the previous lock holder's changes
+-- and allocates numbers under the lock.
+-- A start time applies only to a new instance, which then begins as lagging, with a position in each partition.
+-- Returns the number of new instances, and whether any lags, in which case the caller must notify the owners.
+-- Locks existing instances in number order before updating them, as the fan-out does.
 with wanted as materialized (
     select w.*, k.no as known
       from (select ?::integer as attachment, ?::integer as stream) p

@@ -1,6 +1,6 @@
--- Lets dead items of an instance come again, with all their attempts before them.
+-- Requeues dead items of an instance with a full retry budget.
 -- Parameters: 1 instance · 2 whether all · 3 otherwise which items (bigint[])
--- Returns how many these are.
+-- Returns the number of requeued items.
 -- Reads, writes: queue_held, the instance's · Locks: those rows
 with back as (
     update ${schema}.queue_held h

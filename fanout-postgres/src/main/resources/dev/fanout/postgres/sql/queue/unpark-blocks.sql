@@ -1,8 +1,9 @@
--- Hands entities that are parked for an instance back to their owners, with their undecided events or without.
+-- Returns an instance's parked entities to their partition owners, keeping or discarding their undecided events.
 -- Parameters: 1 instance · 2 tenant · 3 type · 4 id of the entity (null: all) · 5 whether the events are discarded
--- Returns how many entities these are.
+-- Returns the number of entities.
 -- Reads: entity by primary key · Writes: queue_block, queue_undecided, queue_instance · Locks: those rows
--- MUST follow lock-instance.sql in its transaction: the number of the change, by which owners hear of it, is drawn under the queue's lock.
+-- MUST follow lock-instance.sql in the same transaction: the change number that owners poll for is allocated under the queue
+-- lock.
 with asked as materialized (
     select ?::bigint as instance, ?::text as tenant, ?::text as type, ?::text as id, ?::boolean as discard
 ), back as (

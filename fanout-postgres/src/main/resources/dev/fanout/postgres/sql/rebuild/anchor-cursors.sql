@@ -1,11 +1,11 @@
--- Gives an attachment that is filled from the history its cursors: each partition where the child's stood, or at the oldest kept record. What the
--- child had not examined then, a transaction that is open now included, is the cursor's and not the history's. MUST follow the lock of the
--- child's tokens, or it would examine more.
--- A child with a delay that was attached at the tail, and has examined nothing since, stands before records that it never waited for. There the
--- new cursor begins at the first one that is not due, or the history would bring those early. Times never fall within a partition, so it is
--- found by halving; what retention has removed was due.
--- Parameters: 1 attachment of the child until now · 2 attachment
--- Reads: attachment, stream; cursor and log, one probe of the primary key per partition, and some twenty more of log's for a delay
+-- Creates the cursors of an attachment that is backfilled from history: at the child's previous position in each partition, or at
+-- the oldest retained record. The cursor, not the backfill, delivers whatever the child had not examined, including transactions
+-- still open. MUST run after the child's tokens are locked, or the child could advance further.
+-- A delayed child that was attached at the tail and has examined nothing may have records behind its cursor that are not yet due.
+-- The new cursor then starts at the first such record, or the backfill would deliver them early. Times never decrease within a
+-- partition, so a binary search finds it; records removed by retention count as due.
+-- Parameters: 1 previous attachment · 2 attachment
+-- Reads: attachment, stream; cursor and log, one probe of the primary key per partition, and about 20 more log probes for a delay
 -- Writes: cursor · Locks: the new rows
 insert into ${schema}.cursor
        (attachment, partition, step, position, anchor, applied, gated, skipped, filtered, parked, discarded, lost)

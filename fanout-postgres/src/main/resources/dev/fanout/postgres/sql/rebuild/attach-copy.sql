@@ -1,7 +1,7 @@
--- Attaches what fills another copy of a child's store. The copy's number was never used before.
+-- Creates the attachment that backfills a new generation of a child's store. Generation numbers are never reused.
 -- Parameters: 1 epoch · 2 child
 -- Reads: attachment, rebuild · Writes: attachment · Locks: the new row · Index: attachment_child_key
--- Returns its number and the copy's.
+-- Returns the attachment number and the generation.
 insert into ${schema}.attachment (child, stream, target, epoch, kind, delay, declared, generation)
 select a.child || '@' || g.next, a.stream, a.target, ?, a.kind, a.delay, a.declared, g.next
   from ${schema}.attachment a

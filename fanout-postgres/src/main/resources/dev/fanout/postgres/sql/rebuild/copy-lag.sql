@@ -1,7 +1,7 @@
--- Says how many records a copy is behind the child whose place it is to take.
+-- Counts the records by which a new generation lags behind the child that it will replace.
 -- Parameters: 1 rebuild
 -- Reads: rebuild, attachment, stream; cursor, two backward probes of the primary key per partition · Locks: nothing
--- Null where a partition is not through with its history. A child that has examined nothing has nothing that the copy could lack.
+-- Returns null while any partition is backfilling. There is no lag behind a child that has examined nothing.
 select case when pg_catalog.bool_and(exists (select from ${schema}.rebuild_place l
                                               where l.rebuild = r.no and l.partition = p.partition and l.through))
            then sum(case when old.position > old.anchor then greatest(0, old.position - new.position) else 0 end)::bigint end

@@ -1,5 +1,5 @@
--- Counts the events of the history: as many as the versions of all entities add up to, but for what was pruned. Where ten million
--- entities would have to be read, the planner's estimate does: no rebuild is to wait for a total that is only shown.
+-- Counts the events in the history as the sum of all entity versions, less pruned events. From ten million entities on, it uses
+-- the planner's estimate: the total is only displayed and must not delay the rebuild.
 -- Parameters: none
 -- Reads: entity, all of it, unless it is huge: once for each rebuild · Locks: nothing
 select case when (select c.reltuples from pg_catalog.pg_class c where c.oid = '${schema}.entity'::regclass) > 10000000

@@ -1,8 +1,9 @@
--- Fails with FO003 where a child's ledger does not stand where its owner has left it: the database has lost what the owner remembers.
+-- Fails with FO003 if a child's stored checkpoint is not the one its owner last wrote, which means that the database lost
+-- commits.
 -- Parameters: 1 attachment · 2 partition · 3 step · 4 position
 -- Reads: cursor, one backward probe of the primary key · Locks: nothing
--- MUST be in the transaction that writes what rests on those steps: a crash may fall between a look and the write, and would lose the steps
--- alone. What is seen here was committed before, so that a crash which loses it loses this transaction, too.
+-- MUST run in the transaction whose writes depend on that checkpoint: a crash between a separate check and the write could lose
+-- only the checkpoint. A checkpoint seen here committed earlier, so a crash that loses it also loses this transaction.
 select ${schema}.demand(false, 'FO003',
            pg_catalog.format('the cursor of attachment %s, partition %s does not stand at step %s, position %s',
                              n.attachment, n.partition, n.step, n.position))

@@ -1,4 +1,4 @@
--- Ends the comparison of a drill: the copy is to be dropped, and the child is marked if something was found.
+-- Ends a drill's comparison: schedules the generation for dropping, and marks the child if the drill found differences.
 -- Parameters: 1 rebuild
 -- Reads: rebuild · Writes: rebuild, attachment · Locks: those rows
 -- Returns a row if the rebuild was comparing.

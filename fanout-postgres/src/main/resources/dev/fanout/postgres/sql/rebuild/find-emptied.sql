@@ -1,6 +1,7 @@
--- Finds the child whose store was emptied when others may have filled it. Not where a rebuild in place is yet to empty it once more or was called
--- off, nor where whoever emptied it still owns the rebuild, so that nobody else can have taken it further. MUST follow lock-child.sql.
--- Parameters: 1 child · 2 the copy that was emptied · 3 the rebuild that it was emptied for · 4 resource, 5 node, 6 token of its lease
+-- Finds a child whose store was reset after other workers may have written to it. Returns nothing if an in-place rebuild will
+-- reset it again or was cancelled, or if the resetting worker still owns the rebuild, since no other can then have advanced it.
+-- MUST follow lock-child.sql.
+-- Parameters: 1 child · 2 generation that was reset · 3 rebuild that reset it · 4 resource, 5 node, 6 token of its lease
 -- Reads: attachment, rebuild; lease by primary key · Locks: nothing · Index: attachment_child_key, rebuild_child_key
 -- Returns the number of its attachment.
 select a.no

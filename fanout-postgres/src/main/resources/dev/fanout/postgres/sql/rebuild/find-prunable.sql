@@ -1,5 +1,5 @@
--- Finds out which of some streams would lose history.
--- Parameters: 1 stream numbers (integer[]) · 2 moment (microseconds)
+-- Finds which of the given streams would lose history to pruning.
+-- Parameters: 1 stream numbers (integer[]) · 2 cutoff time (microseconds)
 -- Reads: event in the order of seq, up to the first that is old and was appended to the stream, and has a successor · Locks: nothing
 select n.stream
   from unnest(?::integer[]) n (stream)

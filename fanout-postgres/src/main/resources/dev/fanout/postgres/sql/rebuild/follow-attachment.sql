@@ -1,8 +1,9 @@
--- Has the gates of a child's attachment until now kept, and of those before that are still asked for, as long as the next one's cursor stands before the
--- end that the log has now: what was delivered ahead of the cursor is there, and comes again as a replay. Where it stands at the end there is nothing;
--- but a child that needs a rebuild may come to any of it again, since a stream brings everything once more when what publishes to it is attached again.
--- MUST follow the lock of the child's tokens, or more would be delivered behind that end.
--- Parameters: 1 attachment of the child until now · 2 the same · 3 attachment
+-- Records a child's previous attachment, and its still needed predecessors, so that their gates are kept until the new cursor
+-- reaches the current end of the log. The gates identify events delivered ahead of the cursor, which are redelivered as replays.
+-- A cursor at the end needs none, unless the child needs a rebuild: a stream repeats all events when its publishing child is
+-- attached again.
+-- MUST run after the child's tokens are locked, or events beyond that end could still be delivered.
+-- Parameters: 1 previous attachment · 2 the same · 3 attachment
 -- Reads: attachment, stream, predecessor; cursor and log, one backward probe of the primary key per partition
 -- Writes: predecessor · Locks: the new rows
 insert into ${schema}.predecessor (attachment, partition, before, until)

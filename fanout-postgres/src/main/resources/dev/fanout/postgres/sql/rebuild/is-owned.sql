@@ -1,4 +1,4 @@
--- Says whether every partition of a child has an owner, and no worker of before is left.
+-- Returns whether every partition of a child has an owner and no stale worker remains.
 -- Parameters: 1 child
 -- Reads: attachment, stream; lease by primary key · Locks: nothing
 select not exists (select from ${schema}.attachment a

@@ -1,4 +1,5 @@
--- Gives a copy what was changed of its child while it was filled. MUST come before remove-copy.sql, which removes the child's row.
+-- Applies to a new generation the child's settings that changed during the backfill. MUST precede remove-copy.sql, which deletes
+-- the child's row.
 -- Parameters: 1 rebuild
 -- Reads: rebuild, attachment · Writes: attachment by primary key · Locks: that row
 update ${schema}.attachment c

@@ -1,4 +1,4 @@
--- Has the copy dropped that served until now: another takes its place in the same transaction.
+-- Schedules the serving generation for dropping. The new generation replaces it in the same transaction.
 -- Parameters: 1 rebuild
 -- Reads: attachment · Writes: rebuild · Locks: that row
 -- Returns a row if the rebuild was filling.

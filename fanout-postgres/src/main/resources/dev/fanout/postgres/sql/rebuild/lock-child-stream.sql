@@ -1,4 +1,4 @@
--- Locks the stream that a child hangs on, as lock-stream.sql does: whoever attaches locks it first, then the attachment, then the leases.
+-- Locks the stream that a child consumes, as lock-stream.sql does. The lock order is stream, attachment, leases.
 -- Parameters: 1 child
 -- Reads: attachment, stream · Locks: the stream's row · Index: attachment_child_key, stream_pkey
 select s.name

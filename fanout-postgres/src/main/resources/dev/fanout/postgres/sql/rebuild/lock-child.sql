@@ -1,8 +1,7 @@
--- Locks an attached child, and says whether it is being rebuilt.
+-- Locks an attached child and reads its rebuild status.
 -- Parameters: 1 child
 -- Reads: attachment, rebuild · Locks: the attachment's row · Index: attachment_child_key, rebuild_child_key
--- Returns its number, whether it stands still, and of the rebuild that is under way the form and whether it was called off; null
--- where there is none.
+-- Returns the attachment number, whether the child is paused, and the running rebuild's form and cancelled flag (null if none).
 select a.no, a.paused, r.form, r.cancelled
   from ${schema}.attachment a
   left join ${schema}.rebuild r on r.child = a.child and r.ended_at is null

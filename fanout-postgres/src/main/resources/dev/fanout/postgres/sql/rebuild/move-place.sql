@@ -1,7 +1,8 @@
--- Writes how far a partition is with its history, and removes the row before. MUST be followed by demand-lease.sql.
--- Parameters: 1 partition · 2 step · 3 entity · 4 version · 5 examined · 6 applied · 7 through? · 8 rebuild · 9 rebuild · 10 partition · 11 step
+-- Stores a partition's backfill checkpoint and deletes the previous one. MUST be followed by demand-lease.sql.
+-- Parameters: 1 partition · 2 step · 3 entity · 4 version · 5 examined · 6 applied · 7 finished? · 8 rebuild · 9 rebuild · 10
+--   partition · 11 step
 -- Reads: rebuild by primary key · Writes: rebuild_place · Locks: the new row and those before it
--- A step that is there already is no error: after a lost answer it is written again.
+-- Idempotent, because the caller repeats the write after a lost response.
 with added as (
     insert into ${schema}.rebuild_place (rebuild, partition, step, entity_no, version, examined, applied, through)
     select r.no, ?, ?, ?, ?, ?, ?, ? from ${schema}.rebuild r where r.no = ?

@@ -1,15 +1,16 @@
--- Removes old events, and notes for the streams that they went to that their history is not whole any more.
--- Parameters: 1 seq behind which to begin · 2 moment (microseconds) · 3 how many at the most · 4 moment (microseconds)
+-- Deletes old events, and records that the history of their streams is incomplete.
+-- Parameters: 1 seq to start after · 2 cutoff time (microseconds) · 3 limit · 4 cutoff time (microseconds)
 -- Reads: event by a range of its primary key; log, outbox, parked_event, queue_item, queue_held, queue_undecided and tenant_log, all of them · Writes: event, pruned
 -- Locks: those rows
 -- Returns how many were removed, and the highest seq among them.
--- MUST be one statement: in its snapshot an event that is committed is in the outbox, in the log, or through with both. What either of them still
--- points to is not older than the oldest that they point to.
--- What is parked, or waits in the lines of queues, may wait for longer than the log keeps it, and must not keep all that is newer.
--- So does the last event of a tenant, which has left the log: without it, whoever reads a tenant's events one by one would be at an end there.
--- What came after such an event of the same entity stays, too: versions go from the first on, so that no history has a hole, and the key of an
--- append, which is on its first event, goes before the others.
--- The newest event of an entity stays: its successor is looked for.
+-- MUST be one statement: in a single snapshot, a committed event is in the outbox, in the log, or has left both. Every event from
+-- the oldest that either table references is kept.
+-- Parked and queued events can outlive log retention, so they are kept individually and do not protect all newer events.
+-- The same holds for a tenant's last event after it has left the log: without it, a sequential reader of the tenant would stop
+-- there.
+-- Later versions of such an entity are kept too. Versions are deleted oldest first, so that no history has a gap and an append's
+-- idempotency key, stored on its first event, is deleted before its other events.
+-- An entity's newest event is always kept: only events with a successor are deleted.
 -- The waiting entities are searched in a sorted array (width_bucket is a binary search), and OFFSET 0 keeps the successor test an index
 -- probe: without statistics, the planner runs either join as a nested loop over all rows.
 with oldest as materialized (

@@ -1,7 +1,7 @@
--- Reads which entities have records in a partition from a position on, and of each the lowest version.
--- Parameters: 1 stream · 2 partition · 3 first position · 4 how many records at the most
+-- Reads the entities that have records in a partition from a position on, with the lowest version of each.
+-- Parameters: 1 stream · 2 partition · 3 first position · 4 record limit
 -- Reads: log by a range of the primary key; event by primary key, once per record · Locks: nothing
--- Returns with each the position of its last record.
+-- Also returns the position of each entity's last record.
 select v.entity_no, min(v.version), max(l.position)
   from (select g.position, g.event_seq from ${schema}.log g
          where g.stream = ? and g.partition = ? and g.position >= ?

@@ -1,4 +1,4 @@
--- Reads since when a child gets events, and the last entity that there was then: 0 where it was filled from the history.
+-- Reads when a child started receiving events, and the highest entity number at that time (0 if backfilled from history).
 -- Parameters: 1 child
 -- Reads: attachment · Locks: nothing · Index: attachment_child_key
 select (extract(epoch from a.attached_at) * 1000000)::bigint, a.last_entity

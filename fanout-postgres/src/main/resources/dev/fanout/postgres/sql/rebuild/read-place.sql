@@ -1,4 +1,4 @@
--- Reads how far a partition is with its history: the ledger's head.
+-- Reads a partition's latest backfill checkpoint.
 -- Parameters: 1 rebuild · 2 partition
 -- Reads: rebuild_place, one backward probe of the primary key · Locks: nothing
 select l.step, l.entity_no, l.version, l.examined, l.applied, l.through

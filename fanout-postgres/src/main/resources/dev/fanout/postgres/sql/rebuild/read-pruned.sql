@@ -1,4 +1,4 @@
--- Reads which streams have lost history, and from before when (microseconds).
+-- Reads the streams whose history was pruned, with the cutoff time (microseconds).
 -- Parameters: none
 -- Reads: pruned (a few rows) · Locks: nothing
 select p.stream, (extract(epoch from p.before) * 1000000)::bigint from ${schema}.pruned p

@@ -1,5 +1,5 @@
--- Reads the newest rebuild of a child: how far it is, or what it came to.
--- Parameters: 1 child · 2 its number, or 0 for whichever it is
+-- Reads the progress or outcome of a child's latest rebuild.
+-- Parameters: 1 child · 2 rebuild number, or 0 for any
 -- Reads: rebuild; rebuild_place, a few rows for each partition; parked_entity of its attachment · Locks: nothing
 -- Index: rebuild_child_key, rebuild_place_pkey, parked_entity_pkey
 select r.form, r.state, coalesce(p.examined, 0), r.events, coalesce(p.applied, 0), b.parked, coalesce(r.cause, b.cause),

@@ -1,5 +1,5 @@
--- Reads which entities have events in the outbox for a stream, and of each the lowest version.
--- MUST leave out rows for other streams: what waits for one of them may have long been published in this one.
+-- Reads the entities that have outbox rows for a stream, with the lowest version of each.
+-- MUST exclude rows for other streams: an event pending for another stream may already be published in this one.
 -- Parameters: 1 stream
 -- Reads: outbox, all of it; event by primary key, once per row · Locks: nothing
 select v.entity_no, min(v.version)

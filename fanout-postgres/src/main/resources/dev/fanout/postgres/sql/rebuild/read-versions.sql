@@ -1,11 +1,12 @@
--- Reads events of some entities, by (entity, version), in one snapshot: it shows a prefix of each entity's versions.
--- Parameters: 1 stream · 2 entity numbers, ascending (bigint[]) · 3 version of the first behind which to begin · 4 how many at the most · 5 the same
---   · 6 bytes of payload and headers at the most
--- Returns the columns of read-log.sql, with 0 for the position and the time of publication; whether the event was appended to the stream, without its payload
---   if not; and how many were found before the bytes were counted. The first comes in any case.
+-- Reads events of the given entities by (entity, version). One snapshot shows a prefix of each entity's versions.
+-- Parameters: 1 stream · 2 entity numbers, ascending (bigint[]) · 3 version of the first entity to start after · 4 limit · 5 as 4
+--   · 6 byte limit for payloads and headers
+-- Returns the columns of read-log.sql (position and publication time are 0), whether the event was appended to the stream (if
+--   not, without payload), and the row count before the byte limit. The first event is always returned.
 -- Reads: entity by primary key, event by a range of (entity, version), for each entity · Locks: nothing
--- MUST NOT go by seq: v1 may still be open when its page is read, v2 come on the next, and the gate would drop v1 for ever.
--- The limit within each entity keeps one with a long history from being read whole for every page.
+-- MUST NOT page by seq: if v1 is uncommitted when its page is read and v2 is on the next page, the gate would drop v1
+-- permanently.
+-- The per-entity limit avoids reading a long history in full for every page.
 select 0::bigint, 0::bigint,
        s.entity_no, s.version, s.size, s.id, s.type, s.deleted, s.headers::text,
        (date_part('epoch', s.occurred_at) * 1000000)::bigint,

@@ -1,6 +1,6 @@
--- What a child has set aside as new, and the copy that takes its place has set aside too, comes as new when it comes again: nobody has seen to
--- what is done once for each event. What was a replay to the child is one to the copy.
--- MUST come after both have stopped, and before remove-copy.sql, in its transaction.
+-- Clears the replay flag of a new generation's parked events that the child had parked as first deliveries, because their side
+-- effects have not run. Events that were replays for the child remain replays.
+-- MUST run after both have stopped, and before remove-copy.sql in the same transaction.
 -- Parameters: 1 rebuild
 -- Reads: rebuild, attachment; parked_event of both · Writes: parked_event · Locks: those rows · Index: parked_event_pkey
 update ${schema}.parked_event p

@@ -1,4 +1,5 @@
--- Gives a copy the name of its child. MUST follow remove-copy.sql, which removes the one before, in its transaction.
+-- Renames a new generation's attachment to the child's name. MUST follow remove-copy.sql, which deletes the old one, in the same
+-- transaction.
 -- Parameters: 1 child · 2 rebuild
 -- Reads: rebuild, incarnation · Writes: attachment · Locks: that row
 update ${schema}.attachment a

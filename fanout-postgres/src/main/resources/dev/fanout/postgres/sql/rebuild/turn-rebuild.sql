@@ -1,8 +1,8 @@
--- Takes a rebuild from a state to the next, and tells the nodes. Where it is done in place, the child needs none any more, unless its cursor has
--- missed records meanwhile, or the database was restored, so that the store may hold what was lost.
--- Parameters: 1 next state · 2 its number · 3 state that it must be in · 4 channel
+-- Moves a rebuild to its next state and notifies the nodes. Completing an in-place rebuild clears the child's rebuild mark,
+-- unless the cursor missed records meanwhile or the database was restored, in which case the store may contain lost events.
+-- Parameters: 1 next state · 2 rebuild · 3 expected state · 4 channel
 -- Reads: rebuild_place, attachment, stream · Writes: rebuild, attachment · Locks: those rows
--- FILLING is left only when every partition is through. Returns a row if it is in the next state.
+-- Leaves FILLING only when every partition has finished its backfill. Returns a row if the rebuild is in the next state.
 with turned as (
     update ${schema}.rebuild r
        set state = case when r.cancelled then 'CANCELLED' else n.state end,

@@ -1,8 +1,8 @@
--- Attaches a child that is not attached yet, and gives each partition the cursor that it begins with: the oldest kept record, or the tail
--- as this statement sees it. MUST be one statement: between two, another node could take the child and begin at 0. Where another process
--- was first, it does nothing.
--- Parameters: child, stream's name, target stream's name or null, epoch, kind, delay in microseconds, from the beginning?, filter or null, copy of its
--- store, from the beginning?
+-- Attaches a child and creates its initial cursor in each partition: at the oldest retained record, or at the tail in this
+-- snapshot. Does nothing if the child is already attached. MUST be one statement: between two, another node could take the child
+-- and start at 0.
+-- Parameters: child, stream name, target stream name or null, epoch, kind, delay in microseconds, from the beginning?, filter or
+--   null, store generation, from the beginning?
 -- Reads: stream, log, entity · Writes: attachment, cursor · Locks: waits for an uncommitted attachment of the same child
 -- Index: stream_name_key; log_pkey, one probe per partition; entity_pkey, one probe
 with attached as (

@@ -1,7 +1,7 @@
--- Calls a child's rebuild off: one in place is over, any other has its copy to drop.
+-- Cancels a child's rebuild. An in-place rebuild ends; any other must still drop its generation.
 -- Parameters: 1 child
 -- Writes: rebuild · Locks: that row · Index: rebuild_child_key
--- Returns, if one was under way, the name of the copy's attachment, or null for one in place.
+-- Returns, if a rebuild was running, the name of the generation's attachment (null if in place).
 update ${schema}.rebuild r
    set cancelled = true,
        state = case r.form when 'IN_PLACE' then 'CANCELLED' else 'DROPPING' end,

@@ -1,8 +1,8 @@
--- Confirms, under the lock of the attachment's row where there is one, that an attachment is over or gone, and holds it so to the end
--- of the transaction. A number is never given again, so one that is gone stays gone; a row that is locked just now confirms nothing.
+-- Confirms that an attachment has ended or been deleted, and locks its row, if any, until the transaction ends. Attachment
+-- numbers are never reused, so deletion is final. A row that another transaction has locked is not confirmed.
 -- Parameters: 1 attachment · 2 attachment
 -- Reads: attachment by primary key · Locks: that row, or nothing
--- Returns whether its rows may be removed. Not in a standby, which may be behind.
+-- Returns whether the attachment's rows may be deleted. Never confirms on a standby, which may lag.
 with held as materialized (
     select a.detached_at from ${schema}.attachment a where a.no = ? for update skip locked
 )

@@ -1,4 +1,4 @@
--- Counts rows of the outbox that wait to be published to a stream, up to a thousand.
+-- Counts a stream's unpublished outbox rows, up to 1,000.
 -- Parameters: 1 stream
--- Reads: outbox, all of it where none wait: for the deletion of a stream, not for loops · Locks: nothing
+-- Reads: outbox (a full scan if no row matches, so use it for stream deletion, not for polling) · Locks: nothing
 select count(*) from (select from ${schema}.outbox o where o.stream = ? limit 1000) waiting

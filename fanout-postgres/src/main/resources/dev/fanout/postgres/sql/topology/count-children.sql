@@ -1,5 +1,5 @@
--- Counts the attached children of a stream. MUST follow lock-stream.sql, and be a statement of its own: its snapshot then shows all
--- that were attached before.
+-- Counts a stream's attached children. MUST follow lock-stream.sql as a separate statement, so that its snapshot includes every
+-- child attached before the lock was granted.
 -- Parameters: 1 stream
--- Reads: attachment (all of its few rows) · Locks: nothing · Index: none needed
+-- Reads: attachment (small) · Locks: nothing · Index: none needed
 select count(*) from ${schema}.attachment a where a.stream = ? and a.detached_at is null

@@ -1,8 +1,9 @@
--- Finds attachments that are over, or gone, and still have cursors, gates or parked events, and whose gates nobody asks for. Only on the primary.
+-- Finds ended or deleted attachments that still have cursors, gates or parked events, unless a successor needs their gates. Only
+-- on the primary.
 -- Parameters: none
--- Reads: cursor, gate, parked_entity, parked_event, queue_behind: from one attachment to the next, one probe of the primary key each; attachment;
+-- Reads: cursor, gate, parked_entity, parked_event, queue_behind: skip scan, one primary key probe per attachment; attachment;
 --   predecessor, a handful of rows
--- Locks: nothing. What it finds is confirmed under the attachment's lock (confirm-orphan.sql) before anything is removed.
+-- Locks: nothing. confirm-orphan.sql rechecks each result under the attachment lock before rows are deleted.
 with recursive
 cursors (no) as (
     (select c.attachment from ${schema}.cursor c order by c.attachment limit 1)

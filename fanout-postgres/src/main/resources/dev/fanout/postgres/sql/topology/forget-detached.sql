@@ -1,7 +1,7 @@
--- Removes the row of a child that was detached, so that it can be attached under a new number. Its cursors, gates and parked events
--- are then nobody's, and the sweep removes them.
+-- Deletes a detached child's row, so that the child can be attached under a new number. The sweep later deletes its orphaned
+-- cursors, gates and parked events.
 -- Parameters: 1 child
--- Returns, if there was one, which copy of its store it filled.
+-- Returns the child's store generation, if a row was deleted.
 -- Writes: attachment · Locks: that row · Index: attachment_child_key
 delete from ${schema}.attachment a where a.child = ? and a.detached_at is not null
 returning a.generation

@@ -1,7 +1,7 @@
--- Removes a stream without records, and its detached children with their queues, whose instances are gone. MUST follow lock-stream.sql in
--- its transaction.
+-- Deletes an empty stream with its detached children and their queues, which must have no instances. MUST follow lock-stream.sql
+-- in the same transaction.
 -- Parameters: 1 stream · 2 stream · 3 stream
--- Writes: attachment (all of its few rows are looked at), queue, stream by primary key · Locks: those rows
+-- Writes: attachment (small, full scan), queue, stream by primary key · Locks: those rows
 with queues as (
     delete from ${schema}.queue q using ${schema}.attachment a where q.name = a.child and a.stream = ? and a.detached_at is not null
 ), children as (

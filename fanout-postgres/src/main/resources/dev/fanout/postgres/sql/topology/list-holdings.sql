@@ -1,7 +1,7 @@
--- Lists what a child has applied last of each entity that it has met, by the entities' numbers.
--- Parameters: 1 attachment · 2 entity number behind which to begin · 3 limit
+-- Lists the last version that a child applied for each entity, ordered by entity number.
+-- Parameters: 1 attachment · 2 entity number to start after · 3 limit
 -- Reads: gate in the order of its primary key, as far as the limit; entity and event by probes of their keys · Locks: nothing
--- Grouped, not distinct: the newest version first would be another order than the index's, and would sort all that is left.
+-- Uses GROUP BY instead of DISTINCT: newest-first differs from the index order and would sort all remaining rows.
 select g.entity_no, t.tenant, t.type, t.id, g.version,
        coalesce((select e.deleted from ${schema}.event e where e.entity_no = g.entity_no and e.version = g.version), false)
   from (select o.entity_no, max(o.version) as version

@@ -1,9 +1,9 @@
--- Locks all streams, to the end of the transaction: whoever adds a link between two streams, so that nobody adds another meanwhile that
--- closes a cycle with it; and whoever detaches a child, so that no rebuild begins below it meanwhile. By name, as everybody locks who
--- locks several; MUST NOT lose the order by, or two of them deadlock.
--- Why not an advisory lock: it would be one more key to derive and to keep apart from the wake's; these rows are locked here anyway.
+-- Locks all streams until the transaction ends. Taken to link two streams, so that no concurrent link can form a cycle, and to
+-- detach a child, so that no rebuild starts downstream. MUST keep the ORDER BY: all callers lock streams in name order to avoid
+-- deadlocks.
+-- An advisory lock would need another key, distinct from the wake lock's, and these rows must be locked anyway.
 -- Parameters: none
--- Reads: stream (all of its few rows) · Locks: those rows, and not against references to them · Index: none needed
+-- Reads: stream (small) · Locks: those rows, without blocking foreign key references to them · Index: none needed
 select s.no
   from ${schema}.stream s
  order by s.name collate "C"

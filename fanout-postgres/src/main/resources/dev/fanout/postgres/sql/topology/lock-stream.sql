@@ -1,7 +1,7 @@
--- Locks a stream, to the end of the transaction: nobody attaches a child to it or deletes it meanwhile. Nobody who appends, publishes
--- or delivers ever locks it.
--- Parameters: 1 stream's name
--- Reads: stream · Locks: that row, and not against references to it (an attachment that publishes there) · Index: stream_name_key
+-- Locks a stream until the transaction ends, which blocks attaching a child to it and deleting it. Appending, publishing and
+-- delivery never take this lock.
+-- Parameters: 1 stream name
+-- Reads: stream · Locks: that row, without blocking foreign key references to it (an attachment that publishes there) · Index: stream_name_key
 select s.no, (extract(epoch from s.retention) * 1000000)::bigint as retention
   from ${schema}.stream s
  where s.name = ?

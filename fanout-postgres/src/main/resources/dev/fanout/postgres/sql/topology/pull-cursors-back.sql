@@ -1,5 +1,6 @@
--- Moves the cursors that stand beyond the end of their log to its end, so that what is published there next is not passed by. Their anchors
--- move with them: what was counted stays counted. MUST come behind raise-all-tokens.sql, in its transaction: no owner moves a cursor meanwhile.
+-- Resets cursors that are beyond the end of their log to that end, so that they do not skip new records. Their anchors move too,
+-- which preserves the counts. MUST follow raise-all-tokens.sql in the same transaction, so that no owner moves a cursor
+-- concurrently.
 -- Parameters: none
 -- Reads: attachment, stream (small); cursor and log, one backward probe of the primary key per partition · Writes: cursor (insert)
 -- Locks: the new rows

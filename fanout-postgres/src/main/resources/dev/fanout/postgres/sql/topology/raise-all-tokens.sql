@@ -1,6 +1,6 @@
--- Ends every ownership, under higher tokens, as raise-tokens.sql does. Who remembers something of before commits nothing from then on.
--- A restore also rolls tokens back, so a worker may hold a higher one than is stored. Where the new incarnation has skipped numbers, the
--- tokens skip to a range of its own. MUST follow begin-incarnation.sql.
+-- Raises every fencing token, as raise-tokens.sql does for one child, so that workers with stale state cannot commit. A restore
+-- also rolls tokens back, so a worker may hold a higher token than is stored. If the new incarnation skipped numbers, the tokens
+-- therefore jump to that incarnation's own range. MUST follow begin-incarnation.sql.
 -- Parameters: none
 -- Reads: incarnation (small) · Writes: lease (small) · Locks: those rows by ascending resource, bytewise (as advance-many.sql does); waits for fences
 with owned as (

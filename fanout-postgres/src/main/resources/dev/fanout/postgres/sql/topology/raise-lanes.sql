@@ -1,6 +1,6 @@
--- Ends the ownership of lanes: their leases become free, under higher tokens, those too that were never taken. MUST be in the transaction that
--- stores a stream which numbers the events of each tenant: a relay that began before knows of none, and would publish without numbers.
--- An event for that stream is committed later than this, so whoever sees it finds the other token at its fence.
+-- Frees the leases of lanes and raises their fencing tokens, including leases never acquired. MUST run in the transaction that
+-- stores a stream with tenant sequences: a relay that started earlier would publish its events without sequence numbers. Such
+-- events commit after this transaction, so a relay that sees them fails its fence.
 -- Parameters: 1 lanes (int[])
 -- Writes: lease by primary key · Locks: those rows by ascending resource, bytewise (as advance-many.sql does); waits for fences
 insert into ${schema}.lease (resource, node, token)

@@ -1,8 +1,8 @@
--- Ends every ownership of a child, under higher tokens, also where there was none yet. MUST be in the transaction that attaches or
--- detaches the child, after it has locked the attachment: whoever still owns a partition commits nothing from then on, because its fence
--- waits for this commit and then finds another token.
--- MUST NOT free the leases: an owner may be in the middle of a call, and would write to the store beside the next. It takes the lease
--- again, or releases it, when its worker has ended; and if it dies, others see that.
+-- Raises the fencing tokens of all of a child's partitions, including those never owned. MUST run in the transaction that
+-- attaches or detaches the child, after the attachment is locked. A current owner can then no longer commit: its fence waits for
+-- this transaction and finds a different token.
+-- MUST NOT free the leases: an owner may be inside a handler call and would write to the store concurrently with its successor.
+-- The owner reacquires or releases the lease after its worker stops; if it dies, other nodes detect that.
 -- Parameters: 1 child
 -- Reads: attachment, stream · Writes: lease by primary key · Locks: those rows by ascending resource, bytewise (as advance-many.sql does); waits for fences
 insert into ${schema}.lease (resource, node, token)

@@ -1,6 +1,6 @@
--- Reads all streams, whoever declared them.
+-- Reads all streams, including those that other processes declared.
 -- Parameters: none
--- Reads: stream (all of its few rows) · Locks: nothing · Index: none needed
+-- Reads: stream (small) · Locks: nothing · Index: none needed
 select no, name, entity_types, partitions, partitioner, lane,
        (extract(epoch from retention) * 1000000)::bigint as retention
   from ${schema}.stream

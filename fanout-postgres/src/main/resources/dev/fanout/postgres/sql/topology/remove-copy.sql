@@ -1,4 +1,4 @@
--- Removes the attachment of a copy that was called off, or of a child whose place a copy takes.
+-- Deletes the attachment of a cancelled generation, or of a child that a new generation replaces.
 -- Parameters: 1 name
 -- Writes: attachment · Locks: that row · Index: attachment_child_key
 delete from ${schema}.attachment a where a.child = ?

@@ -1,6 +1,6 @@
--- Removes what is known of what the instances of queues got on a stream that is being deleted. Its children are detached by then.
--- Parameters: 1 stream · 2 how many at the most
--- Reads: attachment (all of its few rows), queue, queue_instance by queue_instance_change · Writes: queue_delivered · Locks: those rows
+-- Deletes the queue deduplication rows of a stream that is being deleted. Its children are already detached.
+-- Parameters: 1 stream · 2 limit
+-- Reads: attachment (small), queue, queue_instance by queue_instance_change · Writes: queue_delivered · Locks: those rows
 -- Index: queue_delivered_pkey
 delete from ${schema}.queue_delivered
  where ctid = any (array(

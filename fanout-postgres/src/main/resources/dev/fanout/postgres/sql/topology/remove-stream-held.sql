@@ -1,7 +1,7 @@
--- Removes what is held of the lines of queues on a stream that is being deleted. Its children are detached by then.
--- Parameters: 1 stream · 2 how many at the most
--- Reads: attachment (all of its few rows), queue, queue_instance by queue_instance_change · Writes: queue_held · Locks: those rows,
---   in the order in which those who settle items do (lock_held)
+-- Deletes the queue_held rows of a stream that is being deleted. Its children are already detached.
+-- Parameters: 1 stream · 2 limit
+-- Reads: attachment (small), queue, queue_instance by queue_instance_change · Writes: queue_held · Locks: those rows,
+--   in the same order as acknowledgements (lock_held)
 delete from ${schema}.queue_held
  where ctid = any (array(
        select w.ctid

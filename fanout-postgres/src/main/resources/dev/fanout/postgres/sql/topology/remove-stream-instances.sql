@@ -1,7 +1,7 @@
--- Removes the instances of queues on a stream that is being deleted, when nothing refers to them any more. Nobody need hear of it: no node
--- runs a queue that is detached.
--- Parameters: 1 stream · 2 how many at the most
--- Reads: attachment (all of its few rows), queue, queue_instance by queue_instance_change · Writes: queue_instance, queue_flight,
+-- Deletes the unreferenced queue instances of a stream that is being deleted. Needs no notification, because no node runs a
+-- detached queue.
+-- Parameters: 1 stream · 2 limit
+-- Reads: attachment (small), queue, queue_instance by queue_instance_change · Writes: queue_instance, queue_flight,
 --   queue_behind · Locks: those rows · Index: queue_flight_pkey, queue_behind_instance
 with gone as materialized (
     select i.no

@@ -1,6 +1,6 @@
--- Removes what waits in the lines of queues on a stream that is being deleted. Its children are detached by then.
--- Parameters: 1 stream · 2 how many at the most
--- Reads: attachment (all of its few rows), queue, queue_instance by queue_instance_change · Writes: queue_item · Locks: those rows
+-- Deletes the pending queue items of a stream that is being deleted. Its children are already detached.
+-- Parameters: 1 stream · 2 limit
+-- Reads: attachment (small), queue, queue_instance by queue_instance_change · Writes: queue_item · Locks: those rows
 -- Index: queue_item_pkey
 delete from ${schema}.queue_item
  where ctid = any (array(

@@ -1,8 +1,9 @@
--- Sets the delay of an attached child. Nothing that was due before is undone.
+-- Sets the delay of an attached child. Records that were already delivered are unaffected.
 -- Parameters: 1 child · 2 delay in microseconds · 3 child · 4 delay in microseconds
 -- Reads: stream by primary key · Writes: attachment · Locks: the stream's row as lock-stream.sql does, then the attachment's · Index: attachment_child_key
--- Returns the stream's name and retention in microseconds if that changed anything, for the floor. MUST lock the stream first, as whoever
--- changes its retention does: else each would pass by what the other is about to replace.
+-- Returns, if the delay changed, the stream name and retention in microseconds, so that the caller can check the minimum
+--   retention. MUST lock the stream first, as a retention change does, or each could validate against a value that the other is
+--   replacing.
 with s as materialized (
   select s.no, s.name, s.retention
     from ${schema}.stream s

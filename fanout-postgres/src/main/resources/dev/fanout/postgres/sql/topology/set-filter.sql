@@ -1,4 +1,4 @@
--- Sets the filter that is shown for an attached child to what a process declares. It holds for what is examined from then on.
+-- Stores the declared filter of an attached child, for display. The filter applies to records examined from then on.
 -- Parameters: 1 filter or null · 2 child · 3 filter or null
 -- Writes: attachment · Locks: that row · Index: attachment_child_key
 update ${schema}.attachment a

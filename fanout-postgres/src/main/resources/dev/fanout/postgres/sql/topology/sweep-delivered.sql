@@ -1,7 +1,7 @@
--- Forgets what was put into lines of instances that were removed. Only on the primary.
--- Parameters: 1 how many rows at the most
--- Reads: queue_instance by queue_instance_removed · Writes: queue_delivered by primary key · Locks: those rows; what is locked just now is
---   left to the next sweep
+-- Deletes the deduplication rows of removed instances. Only on the primary.
+-- Parameters: 1 row limit
+-- Reads: queue_instance by queue_instance_removed · Writes: queue_delivered by primary key · Locks: those rows, skipping locked
+--   ones
 delete from ${schema}.queue_delivered
  where ctid = any (array(
        select w.ctid

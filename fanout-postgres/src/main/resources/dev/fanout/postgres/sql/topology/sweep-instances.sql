@@ -1,6 +1,6 @@
--- Removes the rows of instances that were removed an hour ago and for which nothing waits any more: every node has heard of it by now,
--- and one that has not puts nothing into a line that is not there. Only on the primary.
--- Parameters: 1 how many rows at the most
+-- Deletes instances that were removed at least an hour ago and have no items left. Every node should have seen the removal by
+-- then; a node that has not enqueues nothing for a missing instance. Only on the primary.
+-- Parameters: 1 row limit
 -- Reads: queue_instance by queue_instance_removed; queue_item, queue_held and queue_delivered by one probe each
 -- Writes: queue_instance, queue_behind, queue_flight · Locks: those rows
 with gone as (

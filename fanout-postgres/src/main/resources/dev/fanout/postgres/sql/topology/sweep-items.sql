@@ -1,6 +1,6 @@
--- Removes what waits for instances that were removed. Only on the primary.
--- Parameters: 1 how many rows at the most
--- Reads: queue_instance by queue_instance_removed · Writes: queue_item · Locks: those rows; what is locked just now is left to the next sweep
+-- Deletes the pending items of removed instances. Only on the primary.
+-- Parameters: 1 row limit
+-- Reads: queue_instance by queue_instance_removed · Writes: queue_item · Locks: those rows, skipping locked ones
 delete from ${schema}.queue_item
  where ctid = any (array(
        select w.ctid

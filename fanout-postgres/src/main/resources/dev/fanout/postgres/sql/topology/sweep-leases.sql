@@ -1,7 +1,7 @@
 -- Removes free leases of children that are not attached, or of partitions that their stream does not have. Only on the primary.
--- Their tokens begin anew if the child is attached again; an owner of before is then stopped by its epoch.
--- Parameters: 1 how many rows at the most
--- Reads: attachment, stream · Writes: lease (small) · Locks: those rows; what is locked just now is left to the next sweep
+-- Their tokens restart if the child is attached again; the epoch then fences off a previous owner.
+-- Parameters: 1 row limit
+-- Reads: attachment, stream · Writes: lease (small) · Locks: those rows, skipping locked ones
 delete from ${schema}.lease
  where resource in (
     select l.resource

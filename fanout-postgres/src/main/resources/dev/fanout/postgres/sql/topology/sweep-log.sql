@@ -1,6 +1,6 @@
--- Removes records of streams that are no more: what was published for a process that still appends to a deleted one. Only on the primary.
--- Parameters: 1 how many rows at the most
--- Reads: log, from one stream to the next, one probe of the primary key each; stream · Writes: log · Locks: those rows
+-- Deletes records of deleted streams, which appear if a process keeps appending to one. Only on the primary.
+-- Parameters: 1 row limit
+-- Reads: log, skip scan, one primary key probe per stream; stream · Writes: log · Locks: those rows
 with recursive streams (no) as (
     (select l.stream from ${schema}.log l order by l.stream limit 1)
     union all

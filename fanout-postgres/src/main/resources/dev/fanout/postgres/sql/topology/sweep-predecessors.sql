@@ -1,8 +1,7 @@
--- Forgets attachments of before whose gates nobody asks for any more: the cursor has passed what they tell of and the child needs no rebuild, or its
--- attachment is over, too.
--- Their rows are then found as orphans.
--- Parameters: 1 how many rows at the most
--- Reads: attachment by primary key; cursor, one backward probe of its per row · Writes: predecessor (few rows, most often none) · Locks: those rows
+-- Deletes predecessor rows whose gates are no longer needed: the cursor has passed their range and the child needs no rebuild, or
+-- the successor attachment has ended too. find-orphans.sql then finds the predecessor's remaining rows.
+-- Parameters: 1 row limit
+-- Reads: attachment by primary key; cursor, one backward probe per row · Writes: predecessor (usually empty) · Locks: those rows
 delete from ${schema}.predecessor
  where ctid = any (array(
        select p.ctid from ${schema}.predecessor p

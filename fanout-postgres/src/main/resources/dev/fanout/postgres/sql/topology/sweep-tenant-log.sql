@@ -1,7 +1,6 @@
--- Removes what is kept by tenant of streams that are no more: of an event that was published while its stream was being deleted. Only on the
--- primary.
--- Parameters: 1 how many rows at the most
--- Reads: tenant_log, from one stream to the next, one probe of the primary key each; stream · Writes: tenant_log · Locks: those rows
+-- Deletes tenant log rows of deleted streams, left by events published during the deletion. Only on the primary.
+-- Parameters: 1 row limit
+-- Reads: tenant_log, skip scan, one primary key probe per stream; stream · Writes: tenant_log · Locks: those rows
 with recursive streams (no) as (
     (select l.stream from ${schema}.tenant_log l order by l.stream limit 1)
     union all
