@@ -406,6 +406,8 @@
           <version>${plugin.jar.version}</version>
           <configuration>
             <skipIfEmpty>true</skipIfEmpty>
+            <!-- ModiTect refuses a jar to which an earlier build has added the module descriptor. -->
+            <forceCreation>true</forceCreation>
           </configuration>
         </plugin>
         <plugin>
@@ -676,6 +678,14 @@
                 <exclude>dev/fanout/testkit/simulation/**</exclude>
               </excludes>
             </configuration>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <skip>true</skip>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

@@ -147,7 +147,7 @@ public final class Routes {
         Target target = byType.get(type);
         if (target == null && !append.isHistoryOnly()) {
             throw new AppendRefusedException("entity type '" + type + "' of " + append
-                    + " is carried by no stream (declared: " + byName.keySet()
+                    + " is carried by no stream (entity types of the streams: " + new TreeSet<>(byType.keySet())
                     + "): declare it with entities(..), name streams with publish(..), or say historyOnly()");
         }
         return target == null ? Target.NOWHERE : target;

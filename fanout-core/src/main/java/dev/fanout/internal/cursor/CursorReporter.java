@@ -96,6 +96,7 @@ public final class CursorReporter implements HangListener {
         failures++;
         String why = DeliveryResult.why(refusal);
         failed.add(new Failed(attachment, partition, why));
+        Throwable cause = refusal instanceof Outcome.Failed thrown ? thrown.cause() : null;
         if (failures == 1) {
             warnThrottled(
                     "failed a delivery",
@@ -103,12 +104,11 @@ public final class CursorReporter implements HangListener {
                     child,
                     partition,
                     position,
-                    why);
+                    why, cause);
         }
         if (refusal instanceof Outcome.Unknown unknown) {
             strange.accept(declared, unknown.why());
         }
-        Throwable cause = refusal instanceof Outcome.Failed failed ? failed.cause() : null;
         listener.failed(child, partition, failures, cause, pause);
     }
 
@@ -156,8 +156,7 @@ public final class CursorReporter implements HangListener {
     /** Reports recovery, if an attempt had failed. */
     void flows() {
         if (failures > 0) {
-            warnThrottled(
-                    "delivers again",
+            LOG.info(
                     "child={} partition={} delivers again after attempts={}",
                     child,
                     partition,

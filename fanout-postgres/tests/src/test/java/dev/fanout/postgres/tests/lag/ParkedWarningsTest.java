@@ -20,6 +20,26 @@ import org.junit.jupiter.api.Test;
 class ParkedWarningsTest {
 
     @Test
+    void the_first_failure_of_a_projection_is_logged_with_its_stack_trace() throws Exception {
+        VirtualPlatform time = VirtualPlatform.seeded(1);
+        MemoryDatabase database = MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.EPOCH));
+        Fanout<MemoryTransaction> fanout = Fanout.builder(database.connect(time)).stream("assets", s -> s.entities("asset"))
+                .child("search", c -> c.of("assets").projection(event -> brokenHandler())).build();
+
+        try (Warnings warnings = new Warnings()) {
+            fanout.start();
+            fanout.inTransaction(tx -> fanout.append(tx, Append.to("asset", "1").event("changed", null)));
+            time.pass(Duration.ofSeconds(10));
+
+            assertThat(warnings.ofAnyLevel()).containsOnlyOnce("ParkedWarningsTest.brokenHandler");
+        }
+    }
+
+    private static Outcome brokenHandler() {
+        return Outcome.failed(new IllegalStateException("no such row"));
+    }
+
+    @Test
     void many_parked_entities_are_logged_as_three_examples_and_their_number() throws Exception {
         VirtualPlatform time = VirtualPlatform.seeded(1);
         MemoryDatabase database = MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.EPOCH));
