@@ -487,7 +487,7 @@
             <!-- an offline build stays possible -->
             <detectLinks>false</detectLinks>
             <detectJavaApiLink>false</detectJavaApiLink>
-            <excludePackageNames>*.internal:*.internal.*</excludePackageNames>
+            <excludePackageNames>*.internal:*.internal.*:*.autoconfigure</excludePackageNames>
           </configuration>
           <executions>
             <execution>

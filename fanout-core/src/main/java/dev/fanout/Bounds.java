@@ -8,7 +8,7 @@ import java.util.Objects;
 final class Bounds {
 
     /** Longer than any useful setting, and short enough not to overflow in nanoseconds. */
-    private static final Duration LONGEST = Duration.ofDays(365);
+    private static final Duration MAX_DURATION = Duration.ofDays(365);
 
     private Bounds() {}
 
@@ -16,12 +16,12 @@ final class Bounds {
         if (Objects.requireNonNull(value, name).isNegative() || value.isZero()) {
             throw new IllegalArgumentException(name + " " + value + ": use more than zero");
         }
-        return notEndless(name, value);
+        return atMostOneYear(name, value);
     }
 
-    static Duration notEndless(String name, Duration value) {
-        if (value.compareTo(LONGEST) > 0) {
-            throw new IllegalArgumentException(name + " " + value + ": use at most " + LONGEST.toDays() + " days");
+    static Duration atMostOneYear(String name, Duration value) {
+        if (value.compareTo(MAX_DURATION) > 0) {
+            throw new IllegalArgumentException(name + " " + value + ": use at most " + MAX_DURATION.toDays() + " days");
         }
         return value;
     }

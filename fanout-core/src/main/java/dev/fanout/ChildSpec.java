@@ -96,7 +96,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      */
     public ChildSpec<T> projection(Projection plain) {
-        ChildSpec<T> copy = driving(Kind.PLAIN);
+        ChildSpec<T> copy = withKind(Kind.PLAIN);
         copy.projection = Objects.requireNonNull(plain, "projection");
         return copy;
     }
@@ -110,7 +110,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      */
     public ChildSpec<T> selfGated(Projection selfGated) {
-        ChildSpec<T> copy = driving(Kind.SELF_GATED);
+        ChildSpec<T> copy = withKind(Kind.SELF_GATED);
         copy.projection = Objects.requireNonNull(selfGated, "projection");
         return copy;
     }
@@ -122,7 +122,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      */
     public ChildSpec<T> transactional(TransactionalProjection<T> inTransaction) {
-        ChildSpec<T> copy = driving(Kind.TRANSACTIONAL);
+        ChildSpec<T> copy = withKind(Kind.TRANSACTIONAL);
         copy.transactional = Objects.requireNonNull(inTransaction, "projection");
         return copy;
     }
@@ -136,7 +136,7 @@ public final class ChildSpec<T> {
      * @throws IllegalArgumentException if the name is invalid
      */
     public ChildSpec<T> stream(String child) {
-        ChildSpec<T> copy = driving(Kind.STREAM);
+        ChildSpec<T> copy = withKind(Kind.STREAM);
         copy.target = Names.check("stream", child);
         return copy;
     }
@@ -148,7 +148,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      */
     public ChildSpec<T> queue() {
-        return driving(Kind.QUEUE);
+        return withKind(Kind.QUEUE);
     }
 
     /**
@@ -379,7 +379,7 @@ public final class ChildSpec<T> {
         return latestOnly;
     }
 
-    private ChildSpec<T> driving(Kind how) {
+    private ChildSpec<T> withKind(Kind how) {
         if (kind != null) {
             throw new IllegalArgumentException("child " + name + " already drives a "
                     + switch (kind) {

@@ -49,8 +49,8 @@ public record ConsumerSpec(
     /** The longest lease. */
     public static final Duration LONGEST_LEASE = Duration.ofDays(1);
 
-    private static final Duration LEASE = Duration.ofSeconds(30);
-    private static final int MOST = 1_000;
+    private static final Duration DEFAULT_LEASE = Duration.ofSeconds(30);
+    private static final int MAX_CONCURRENCY = 1_000;
 
     /**
      * Checks the numbers.
@@ -60,8 +60,8 @@ public record ConsumerSpec(
     public ConsumerSpec {
         Objects.requireNonNull(handler, "handler");
         checkLease(lease);
-        if (concurrency < 1 || concurrency > MOST) {
-            throw new IllegalArgumentException("concurrency " + concurrency + "; use 1 to " + MOST);
+        if (concurrency < 1 || concurrency > MAX_CONCURRENCY) {
+            throw new IllegalArgumentException("concurrency " + concurrency + "; use 1 to " + MAX_CONCURRENCY);
         }
         if ((tenant == null) != (instance == null)) {
             throw new IllegalArgumentException("an instance is named by tenant and id; got " + Texts.quoted(tenant)
@@ -95,7 +95,7 @@ public record ConsumerSpec(
      * @return the description
      */
     public static ConsumerSpec of(Handler handler) {
-        return new ConsumerSpec(handler, 1, LEASE, null, null);
+        return new ConsumerSpec(handler, 1, DEFAULT_LEASE, null, null);
     }
 
     /**

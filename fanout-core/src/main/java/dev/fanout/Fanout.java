@@ -125,7 +125,7 @@ public final class Fanout<T> implements AutoCloseable {
      * @throws AppendRefusedException if an append is invalid, or {@code tx} is not an open, writable transaction
      */
     public List<Appended> append(T tx, List<Append> batch) {
-        List<Append> appends = Arguments.complete("batch", batch);
+        List<Append> appends = Arguments.requireNonNullElements("batch", batch);
         Interceptors interceptors = engine.engineConfig().interceptors();
         return interceptors.isEmpty()
                 ? write(tx, plan(tx, appends))

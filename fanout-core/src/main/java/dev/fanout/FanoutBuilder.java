@@ -15,10 +15,10 @@ import java.util.function.UnaryOperator;
  */
 public final class FanoutBuilder<T> {
 
-    private final EngineBuilder<T> parts;
+    private final EngineBuilder<T> delegate;
 
     FanoutBuilder(Store<T> store) {
-        this.parts = new EngineBuilder<>(store);
+        this.delegate = new EngineBuilder<>(store);
     }
 
     /**
@@ -32,7 +32,7 @@ public final class FanoutBuilder<T> {
      */
     public FanoutBuilder<T> stream(String name, UnaryOperator<StreamSpec> spec) {
         Objects.requireNonNull(spec, "spec");
-        parts.add(Objects.requireNonNull(
+        delegate.add(Objects.requireNonNull(
                 spec.apply(StreamSpec.named(name)), () -> "the spec of stream " + name + " returned null"));
         return this;
     }
@@ -48,7 +48,7 @@ public final class FanoutBuilder<T> {
      */
     public FanoutBuilder<T> child(String name, UnaryOperator<ChildSpec<T>> spec) {
         Objects.requireNonNull(spec, "spec");
-        parts.add(Objects.requireNonNull(
+        delegate.add(Objects.requireNonNull(
                 spec.apply(ChildSpec.named(name)), () -> "the spec of child " + name + " returned null"));
         return this;
     }
@@ -65,7 +65,7 @@ public final class FanoutBuilder<T> {
      * @throws StartRefusedException if the name is taken
      */
     public FanoutBuilder<T> filter(String name, Predicate<Event> passes) {
-        parts.filter(Names.check("filter", name), Objects.requireNonNull(passes, "passes"));
+        delegate.filter(Names.check("filter", name), Objects.requireNonNull(passes, "passes"));
         return this;
     }
 
@@ -82,7 +82,7 @@ public final class FanoutBuilder<T> {
      * @throws StartRefusedException if the name is taken
      */
     public FanoutBuilder<T> instanceFilter(String name, Function<Payload, Predicate<Event>> made) {
-        parts.instanceFilter(Names.check("filter", name), Objects.requireNonNull(made, "made"));
+        delegate.instanceFilter(Names.check("filter", name), Objects.requireNonNull(made, "made"));
         return this;
     }
 
@@ -93,7 +93,7 @@ public final class FanoutBuilder<T> {
      * @return this builder
      */
     public FanoutBuilder<T> settings(Settings settings) {
-        parts.settings(Objects.requireNonNull(settings, "settings"));
+        delegate.settings(Objects.requireNonNull(settings, "settings"));
         return this;
     }
 
@@ -104,7 +104,7 @@ public final class FanoutBuilder<T> {
      * @return this builder
      */
     public FanoutBuilder<T> lagLimits(LagLimits limits) {
-        parts.lagLimits(Objects.requireNonNull(limits, "limits"));
+        delegate.lagLimits(Objects.requireNonNull(limits, "limits"));
         return this;
     }
 
@@ -115,7 +115,7 @@ public final class FanoutBuilder<T> {
      * @return this builder
      */
     public FanoutBuilder<T> codec(Codec codec) {
-        parts.codec(Objects.requireNonNull(codec, "codec"));
+        delegate.codec(Objects.requireNonNull(codec, "codec"));
         return this;
     }
 
@@ -127,7 +127,7 @@ public final class FanoutBuilder<T> {
      * @return this builder
      */
     public FanoutBuilder<T> listener(FanoutListener listener) {
-        parts.listener(Objects.requireNonNull(listener, "listener"));
+        delegate.listener(Objects.requireNonNull(listener, "listener"));
         return this;
     }
 
@@ -139,7 +139,7 @@ public final class FanoutBuilder<T> {
      * @return this builder
      */
     public FanoutBuilder<T> addListener(FanoutListener listener) {
-        parts.addListener(Objects.requireNonNull(listener, "listener"));
+        delegate.addListener(Objects.requireNonNull(listener, "listener"));
         return this;
     }
 
@@ -151,7 +151,7 @@ public final class FanoutBuilder<T> {
      * @return this builder
      */
     public FanoutBuilder<T> interceptor(FanoutInterceptor interceptor) {
-        parts.interceptor(Objects.requireNonNull(interceptor, "interceptor"));
+        delegate.interceptor(Objects.requireNonNull(interceptor, "interceptor"));
         return this;
     }
 
@@ -162,7 +162,7 @@ public final class FanoutBuilder<T> {
      * @return this builder
      */
     public FanoutBuilder<T> nodeName(String name) {
-        parts.nodeName(Names.check("node", name));
+        delegate.nodeName(Names.check("node", name));
         return this;
     }
 
@@ -175,6 +175,6 @@ public final class FanoutBuilder<T> {
      * @throws StartRefusedException if the declarations conflict with each other or with the stored ones
      */
     public Fanout<T> build() {
-        return new Fanout<>(parts.build());
+        return new Fanout<>(delegate.build());
     }
 }

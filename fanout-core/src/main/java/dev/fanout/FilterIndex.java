@@ -28,30 +28,30 @@ import org.jspecify.annotations.Nullable;
 public final class FilterIndex<V> {
 
     /** A condition with more values than this is not indexed. */
-    private static final int MOST_VALUES = 16;
+    private static final int MAX_INDEXED_VALUES = 16;
 
     /** The wildcard in index keys. NUL, because an event type may contain an asterisk. */
     private static final String ANY = "\0";
 
-    private final Map<V, Placed<V>> all = new HashMap<>();
-    private final Map<Place, Set<Placed<V>>> places = new HashMap<>();
+    private final Map<V, IndexedFilter<V>> all = new HashMap<>();
+    private final Map<IndexKey, Set<IndexedFilter<V>>> keys = new HashMap<>();
     private final Map<String, Integer> patterns = new HashMap<>();
     private final PayloadPaths paths = new PayloadPaths();
 
     /** An index key: a type pattern and, optionally, a value at a path. */
-    private record Place(
+    private record IndexKey(
             String pattern, @Nullable String path, @Nullable String value) {}
 
     /** An indexed filter and its keys. {@code rest} is null if a key match is sufficient. */
-    private static final class Placed<V> {
+    private static final class IndexedFilter<V> {
         private final V owner;
         private final @Nullable Filter rest;
-        private final List<Place> places;
+        private final List<IndexKey> keys;
 
-        Placed(V owner, @Nullable Filter rest, List<Place> places) {
+        IndexedFilter(V owner, @Nullable Filter rest, List<IndexKey> keys) {
             this.owner = owner;
             this.rest = rest;
-            this.places = places;
+            this.keys = keys;
         }
     }
 
@@ -67,16 +67,16 @@ public final class FilterIndex<V> {
     public void put(V owner, Filter filter) {
         Objects.requireNonNull(filter, "filter");
         remove(owner);
-        List<String> wanted = patterns(filter);
-        Condition value = mostTelling(filter, wanted);
+        List<String> typePatterns = patterns(filter);
+        Condition value = mostSelectiveCondition(filter, typePatterns);
         boolean decided = filter.conditions().size() == (value == null ? 0 : 1);
-        Placed<V> placed = new Placed<>(owner, decided ? null : filter, places(wanted, value));
-        all.put(owner, placed);
-        for (Place place : placed.places) {
-            places.computeIfAbsent(place, p -> new LinkedHashSet<>(2)).add(placed);
-            patterns.merge(place.pattern(), 1, Integer::sum);
-            if (place.path() != null) {
-                paths.add(place.path());
+        IndexedFilter<V> indexed = new IndexedFilter<>(owner, decided ? null : filter, indexKeys(typePatterns, value));
+        all.put(owner, indexed);
+        for (IndexKey key : indexed.keys) {
+            keys.computeIfAbsent(key, p -> new LinkedHashSet<>(2)).add(indexed);
+            patterns.merge(key.pattern(), 1, Integer::sum);
+            if (key.path() != null) {
+                paths.add(key.path());
             }
         }
     }
@@ -90,29 +90,29 @@ public final class FilterIndex<V> {
                         .toList();
     }
 
-    private @Nullable Condition mostTelling(Filter filter, List<String> wanted) {
+    private @Nullable Condition mostSelectiveCondition(Filter filter, List<String> typePatterns) {
         return filter.conditions().stream()
-                .filter(one -> one.operator() != Operator.EXISTS && one.values().size() <= MOST_VALUES)
-                .min(Comparator.comparingInt(one -> crowd(wanted, one)))
+                .filter(one -> one.operator() != Operator.EXISTS && one.values().size() <= MAX_INDEXED_VALUES)
+                .min(Comparator.comparingInt(one -> countIndexed(typePatterns, one)))
                 .orElse(null);
     }
 
     /** Counts the filters that are already indexed under a condition's keys. */
-    private int crowd(List<String> wanted, Condition condition) {
-        return places(wanted, condition).stream()
-                .mapToInt(place -> places.getOrDefault(place, Set.of()).size())
+    private int countIndexed(List<String> typePatterns, Condition condition) {
+        return indexKeys(typePatterns, condition).stream()
+                .mapToInt(key -> keys.getOrDefault(key, Set.of()).size())
                 .sum();
     }
 
-    private static List<Place> places(List<String> wanted, @Nullable Condition condition) {
+    private static List<IndexKey> indexKeys(List<String> typePatterns, @Nullable Condition condition) {
         if (condition == null) {
-            return wanted.stream()
-                    .map(pattern -> new Place(pattern, null, null))
+            return typePatterns.stream()
+                    .map(pattern -> new IndexKey(pattern, null, null))
                     .toList();
         }
-        return wanted.stream()
+        return typePatterns.stream()
                 .flatMap(pattern ->
-                        condition.values().stream().map(value -> new Place(pattern, condition.path(), value)))
+                        condition.values().stream().map(value -> new IndexKey(pattern, condition.path(), value)))
                 .toList();
     }
 
@@ -123,15 +123,15 @@ public final class FilterIndex<V> {
      * @return whether there was one
      */
     public boolean remove(V owner) {
-        Placed<V> placed = all.remove(owner);
-        if (placed == null) {
+        IndexedFilter<V> indexed = all.remove(owner);
+        if (indexed == null) {
             return false;
         }
-        for (Place place : placed.places) {
-            places.computeIfPresent(place, (p, there) -> there.remove(placed) && there.isEmpty() ? null : there);
-            patterns.computeIfPresent(place.pattern(), (p, count) -> count == 1 ? null : count - 1);
-            if (place.path() != null) {
-                paths.remove(place.path());
+        for (IndexKey key : indexed.keys) {
+            keys.computeIfPresent(key, (p, there) -> there.remove(indexed) && there.isEmpty() ? null : there);
+            patterns.computeIfPresent(key.pattern(), (p, count) -> count == 1 ? null : count - 1);
+            if (key.path() != null) {
+                paths.remove(key.path());
             }
         }
         return true;
@@ -154,41 +154,41 @@ public final class FilterIndex<V> {
      * @throws CodecException if the payload must be read and is not JSON
      */
     public Set<V> passing(Event event) {
-        List<String> fitting = fitting(event.type());
-        if (fitting.isEmpty()) {
+        List<String> matching = matchingPatterns(event.type());
+        if (matching.isEmpty()) {
             return Set.of();
         }
         Map<String, String> values =
                 paths.isEmpty() ? Map.of() : paths.read(event.payload().json());
         Set<V> passing = new LinkedHashSet<>();
-        for (String pattern : fitting) {
-            add(new Place(pattern, null, null), event, passing);
-            values.forEach((path, value) -> add(new Place(pattern, path, value), event, passing));
+        for (String pattern : matching) {
+            add(new IndexKey(pattern, null, null), event, passing);
+            values.forEach((path, value) -> add(new IndexKey(pattern, path, value), event, passing));
         }
         return passing;
     }
 
     /** Returns the indexed patterns that match a type: the type itself, each prefix up to a dot, and the wildcard. */
-    private List<String> fitting(String type) {
-        List<String> fitting = new ArrayList<>();
-        addIfUsed(type, fitting);
+    private List<String> matchingPatterns(String type) {
+        List<String> matching = new ArrayList<>();
+        addIfUsed(type, matching);
         for (int dot = type.indexOf('.'); dot >= 0; dot = type.indexOf('.', dot + 1)) {
-            addIfUsed(type.substring(0, dot + 1) + ANY, fitting);
+            addIfUsed(type.substring(0, dot + 1) + ANY, matching);
         }
-        addIfUsed(ANY, fitting);
-        return fitting;
+        addIfUsed(ANY, matching);
+        return matching;
     }
 
-    private void addIfUsed(String pattern, List<String> fitting) {
+    private void addIfUsed(String pattern, List<String> matching) {
         if (patterns.containsKey(pattern)) {
-            fitting.add(pattern);
+            matching.add(pattern);
         }
     }
 
-    private void add(Place place, Event event, Set<V> passing) {
-        for (Placed<V> placed : places.getOrDefault(place, Set.of())) {
-            if (placed.rest == null || placed.rest.passes(event)) {
-                passing.add(placed.owner);
+    private void add(IndexKey key, Event event, Set<V> passing) {
+        for (IndexedFilter<V> indexed : keys.getOrDefault(key, Set.of())) {
+            if (indexed.rest == null || indexed.rest.passes(event)) {
+                passing.add(indexed.owner);
             }
         }
     }

@@ -86,17 +86,18 @@ record FilterText(List<String> types, List<Condition> conditions) {
         }
 
         private Condition condition() {
-            Parts parts = new Parts();
+            ConditionParts conditionParts = new ConditionParts();
             members(name -> {
                 switch (name) {
-                    case "path" -> parts.path = json.string();
-                    case "equals" -> parts.compares(this, Operator.EQUALS).add(Literals.read(json));
+                    case "path" -> conditionParts.path = json.string();
+                    case "equals" ->
+                        conditionParts.compares(this, Operator.EQUALS).add(Literals.read(json));
                     case "in" -> {
-                        List<String> values = parts.compares(this, Operator.IN);
+                        List<String> values = conditionParts.compares(this, Operator.IN);
                         elements(() -> values.add(Literals.read(json)));
                     }
                     case "exists" -> {
-                        parts.compares(this, Operator.EXISTS);
+                        conditionParts.compares(this, Operator.EXISTS);
                         if (!json.literal().equals("true")) {
                             throw json.malformed("'true' expected after 'exists'");
                         }
@@ -105,10 +106,10 @@ record FilterText(List<String> types, List<Condition> conditions) {
                         throw json.malformed("'path', 'equals', 'in' or 'exists' expected, not " + Texts.quoted(name));
                 }
             });
-            if (parts.path == null || parts.operator == null) {
+            if (conditionParts.path == null || conditionParts.operator == null) {
                 throw json.malformed("a condition needs 'path' and one of 'equals', 'in' and 'exists'");
             }
-            return new Condition(parts.path, parts.operator, parts.values);
+            return new Condition(conditionParts.path, conditionParts.operator, conditionParts.values);
         }
 
         private void members(Member each) {
@@ -141,7 +142,7 @@ record FilterText(List<String> types, List<Condition> conditions) {
         void read(String name);
     }
 
-    private static final class Parts {
+    private static final class ConditionParts {
         private final List<String> values = new ArrayList<>();
         private @Nullable String path;
         private @Nullable Operator operator;

@@ -44,7 +44,7 @@ public sealed interface Outcome {
             if (Objects.requireNonNull(after, "after").isNegative()) {
                 throw new IllegalArgumentException("retry after " + after + ": the time can't be negative");
             }
-            Bounds.notEndless("retry after", after);
+            Bounds.atMostOneYear("retry after", after);
         }
     }
 

@@ -18,12 +18,12 @@ import java.util.Set;
  */
 final class PayloadConditions {
 
-    private final Node root = new Node();
+    private final ConditionNode root = new ConditionNode();
     private final long all;
 
     /** A node in the tree of paths. */
-    private static final class Node {
-        private final Map<String, Node> members = new HashMap<>();
+    private static final class ConditionNode {
+        private final Map<String, ConditionNode> members = new HashMap<>();
         private final List<Check> checks = new ArrayList<>();
         private long exists;
         private long below;
@@ -45,14 +45,14 @@ final class PayloadConditions {
     }
 
     private void add(Condition condition, long bit) {
-        Node node = root;
-        node.below |= bit;
+        ConditionNode conditionNode = root;
+        conditionNode.below |= bit;
         for (String member : FilterPath.keys(condition.path())) {
-            node = node.members.computeIfAbsent(member, name -> new Node());
-            node.below |= bit;
+            conditionNode = conditionNode.members.computeIfAbsent(member, name -> new ConditionNode());
+            conditionNode.below |= bit;
         }
         if (condition.operator() == Operator.EXISTS) {
-            node.exists |= bit;
+            conditionNode.exists |= bit;
             return;
         }
         Set<String> texts = new HashSet<>();
@@ -64,7 +64,7 @@ final class PayloadConditions {
                 literals.add(value);
             }
         }
-        node.checks.add(new Check(bit, texts, literals));
+        conditionNode.checks.add(new Check(bit, texts, literals));
     }
 
     /**
@@ -74,64 +74,64 @@ final class PayloadConditions {
         return all == 0 || read(root, new JsonReader(json)) == all;
     }
 
-    private static long read(Node node, JsonReader json) {
-        return node.exists
+    private static long read(ConditionNode conditionNode, JsonReader json) {
+        return conditionNode.exists
                 | switch (json.peek()) {
-                    case '{' -> readMembers(node, json);
+                    case '{' -> readMembers(conditionNode, json);
                     case '[' -> {
                         json.skip();
                         yield 0;
                     }
-                    case '"' -> ofText(node, json);
-                    default -> ofLiteral(node, json.literal());
+                    case '"' -> ofText(conditionNode, json);
+                    default -> ofLiteral(conditionNode, json.literal());
                 };
     }
 
-    private static long readMembers(Node node, JsonReader json) {
-        if (node.members.isEmpty()) {
+    private static long readMembers(ConditionNode conditionNode, JsonReader json) {
+        if (conditionNode.members.isEmpty()) {
             json.skip();
             return 0;
         }
-        long held = 0;
+        long satisfied = 0;
         json.expect('{');
         if (json.take('}')) {
             return 0;
         }
         do {
-            Node member = node.members.get(json.string());
+            ConditionNode member = conditionNode.members.get(json.string());
             json.expect(':');
             if (member == null) {
                 json.skip();
             } else {
-                held = (held & ~member.below) | read(member, json);
+                satisfied = (satisfied & ~member.below) | read(member, json);
             }
         } while (json.take(','));
         json.expect('}');
-        return held;
+        return satisfied;
     }
 
-    private static long ofText(Node node, JsonReader json) {
-        if (node.checks.isEmpty()) {
+    private static long ofText(ConditionNode conditionNode, JsonReader json) {
+        if (conditionNode.checks.isEmpty()) {
             json.skip();
             return 0;
         }
         String text = json.string();
-        long held = 0;
-        for (Check check : node.checks) {
-            held |= check.texts.contains(text) ? check.bit : 0;
+        long satisfied = 0;
+        for (Check check : conditionNode.checks) {
+            satisfied |= check.texts.contains(text) ? check.bit : 0;
         }
-        return held;
+        return satisfied;
     }
 
-    private static long ofLiteral(Node node, String literal) {
-        if (node.checks.isEmpty()) {
+    private static long ofLiteral(ConditionNode conditionNode, String literal) {
+        if (conditionNode.checks.isEmpty()) {
             return 0;
         }
         String form = Character.isLetter(literal.charAt(0)) ? literal : Literals.number(literal);
-        long held = 0;
-        for (Check check : node.checks) {
-            held |= check.literals.contains(form) ? check.bit : 0;
+        long satisfied = 0;
+        for (Check check : conditionNode.checks) {
+            satisfied |= check.literals.contains(form) ? check.bit : 0;
         }
-        return held;
+        return satisfied;
     }
 }

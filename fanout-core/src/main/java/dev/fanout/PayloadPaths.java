@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class PayloadPaths {
 
-    private final Node root = new Node();
+    private final PathNode root = new PathNode();
 
     /** A node in the tree of paths, with reference counts. */
-    private static final class Node {
-        private final Map<String, Node> members = new HashMap<>();
+    private static final class PathNode {
+        private final Map<String, PathNode> members = new HashMap<>();
         private @Nullable String path;
         private int ending;
         private int uses;
@@ -26,33 +26,33 @@ final class PayloadPaths {
     }
 
     void add(String path) {
-        Node node = root;
-        node.uses++;
+        PathNode pathNode = root;
+        pathNode.uses++;
         for (String member : FilterPath.keys(path)) {
-            node = node.members.computeIfAbsent(member, name -> new Node());
-            node.uses++;
+            pathNode = pathNode.members.computeIfAbsent(member, name -> new PathNode());
+            pathNode.uses++;
         }
-        node.path = path;
-        node.ending++;
+        pathNode.path = path;
+        pathNode.ending++;
     }
 
     /** Undoes one {@link #add} of the path. */
     void remove(String path) {
-        Node node = root;
-        node.uses--;
+        PathNode pathNode = root;
+        pathNode.uses--;
         for (String member : FilterPath.keys(path)) {
-            Node next = node.members.get(member);
+            PathNode next = pathNode.members.get(member);
             if (next == null) {
                 throw new IllegalStateException("path " + path + " was never added");
             }
             if (--next.uses == 0) {
-                node.members.remove(member);
+                pathNode.members.remove(member);
                 return;
             }
-            node = next;
+            pathNode = next;
         }
-        node.ending--;
-        node.path = node.ending == 0 ? null : path;
+        pathNode.ending--;
+        pathNode.path = pathNode.ending == 0 ? null : path;
     }
 
     /**
@@ -64,22 +64,22 @@ final class PayloadPaths {
         return found;
     }
 
-    private static void read(Node node, JsonReader json, Map<String, String> found) {
+    private static void read(PathNode pathNode, JsonReader json, Map<String, String> found) {
         switch (json.peek()) {
-            case '{' -> readMembers(node, json, found);
+            case '{' -> readMembers(pathNode, json, found);
             case '[' -> json.skip();
             default -> {
-                if (node.path == null) {
+                if (pathNode.path == null) {
                     json.skip();
                 } else {
-                    found.put(node.path, Literals.read(json));
+                    found.put(pathNode.path, Literals.read(json));
                 }
             }
         }
     }
 
-    private static void readMembers(Node node, JsonReader json, Map<String, String> found) {
-        if (node.members.isEmpty()) {
+    private static void readMembers(PathNode pathNode, JsonReader json, Map<String, String> found) {
+        if (pathNode.members.isEmpty()) {
             json.skip();
             return;
         }
@@ -88,12 +88,12 @@ final class PayloadPaths {
             return;
         }
         do {
-            Node member = node.members.get(json.string());
+            PathNode member = pathNode.members.get(json.string());
             json.expect(':');
             if (member == null) {
                 json.skip();
             } else {
-                forget(member, found);
+                removeValues(member, found);
                 read(member, json, found);
             }
         } while (json.take(','));
@@ -101,10 +101,10 @@ final class PayloadPaths {
     }
 
     /** Removes the values read from an earlier member with the same name. */
-    private static void forget(Node node, Map<String, String> found) {
-        if (node.path != null) {
-            found.remove(node.path);
+    private static void removeValues(PathNode pathNode, Map<String, String> found) {
+        if (pathNode.path != null) {
+            found.remove(pathNode.path);
         }
-        node.members.values().forEach(below -> forget(below, found));
+        pathNode.members.values().forEach(below -> removeValues(below, found));
     }
 }

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 public final class ProgressBar implements Consumer<Progress> {
 
     private static final int WIDTH = 30;
-    private static final Duration ELSEWHERE = Duration.ofSeconds(2);
+    private static final Duration LOG_INTERVAL = Duration.ofSeconds(2);
 
     private final PrintStream out;
     private final boolean terminal;
@@ -54,7 +54,7 @@ public final class ProgressBar implements Consumer<Progress> {
             draw(line(progress));
         } else if (ended || progress.elapsed().compareTo(next) >= 0) {
             out.println(line(progress));
-            next = ended ? Duration.ZERO : progress.elapsed().plus(ELSEWHERE);
+            next = ended ? Duration.ZERO : progress.elapsed().plus(LOG_INTERVAL);
         }
         out.flush();
     }

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Reads {
 
-    private final Function<Appended, Applied> waiting;
+    private final Function<Appended, Applied> awaitApplied;
 
-    private Reads(Function<Appended, Applied> waiting) {
-        this.waiting = waiting;
+    private Reads(Function<Appended, Applied> awaitApplied) {
+        this.awaitApplied = awaitApplied;
     }
 
     /**
@@ -62,7 +62,7 @@ public final class Reads {
     }
 
     private boolean isFresh(Optional<Appended> written) {
-        return written.map(waiting)
+        return written.map(awaitApplied)
                 .filter(applied -> applied == Applied.APPLIED || applied == Applied.FILTERED)
                 .isPresent();
     }

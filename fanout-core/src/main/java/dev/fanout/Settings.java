@@ -60,7 +60,7 @@ public final class Settings implements Cloneable {
         if (Objects.requireNonNull(linger, "linger").isNegative()) {
             throw new IllegalArgumentException("linger " + linger + ": use zero or more");
         }
-        Bounds.notEndless("linger", linger);
+        Bounds.atMostOneYear("linger", linger);
         if (leaseLength.toMillis() < 100 || leaseLength.compareTo(Duration.ofDays(1)) > 0) {
             throw new IllegalArgumentException("leaseLength " + leaseLength + ": use at least 100 ms, at most a day");
         }

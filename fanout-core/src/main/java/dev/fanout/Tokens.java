@@ -22,13 +22,13 @@ import java.util.stream.Stream;
 final class Tokens {
 
     /** The format version, in the first byte. A token with another version is treated as malformed. */
-    private static final int LAYOUT = 1;
+    private static final int FORMAT_VERSION = 1;
 
     /** The maximum token length: far above any valid token, and cheap to decode from an untrusted client. */
-    private static final int LONGEST = 8_192;
+    private static final int MAX_LENGTH = 8_192;
 
     /** The maximum version span, because each event in it may have to be read. A wider token selects the primary. */
-    private static final int WIDEST = 1_000;
+    private static final int MAX_VERSION_SPAN = 1_000;
 
     private Tokens() {}
 
@@ -39,7 +39,7 @@ final class Tokens {
         List<Appended.Id> ends =
                 Stream.of(appended.events().get(0), appended.last()).distinct().toList();
         try {
-            out.writeByte(LAYOUT);
+            out.writeByte(FORMAT_VERSION);
             out.writeBoolean(ends.size() > 1);
             for (Appended.Id end : ends) {
                 out.writeLong(end.event().getMostSignificantBits());
@@ -62,13 +62,13 @@ final class Tokens {
 
     /** Decodes untrusted input; returns empty if it is not a valid token. */
     static Optional<Appended> read(String token) {
-        if (token.length() > LONGEST) {
+        if (token.length() > MAX_LENGTH) {
             return Optional.empty();
         }
         try (DataInputStream in = new DataInputStream(
                 new ByteArrayInputStream(Base64.getUrlDecoder().decode(token)))) {
-            return in.readByte() == LAYOUT ? Optional.of(appended(in)) : Optional.empty();
-        } catch (IOException | IllegalArgumentException notOurs) {
+            return in.readByte() == FORMAT_VERSION ? Optional.of(appended(in)) : Optional.empty();
+        } catch (IOException | IllegalArgumentException malformed) {
             return Optional.empty();
         }
     }
@@ -76,7 +76,7 @@ final class Tokens {
     private static Appended appended(DataInputStream in) throws IOException {
         List<Appended.Id> ends = in.readBoolean() ? List.of(id(in), id(in)) : List.of(id(in));
         if (Long.compareUnsigned(
-                        ends.get(ends.size() - 1).version() - ends.get(0).version(), WIDEST)
+                        ends.get(ends.size() - 1).version() - ends.get(0).version(), MAX_VERSION_SPAN)
                 > 0) {
             throw new IOException("too many events");
         }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 public final class Causes {
 
     /** The maximum length. Keeps messages that embed a stack trace from adding megabytes to every listing. */
-    static final int LONGEST = 4_000;
+    static final int MAX_LENGTH = 4_000;
 
     private static final char REPLACEMENT = '\uFFFD';
 
@@ -23,20 +23,20 @@ public final class Causes {
         if (text == null) {
             return "";
         }
-        int length = Math.min(text.length(), LONGEST);
+        int length = Math.min(text.length(), MAX_LENGTH);
         StringBuilder kept = new StringBuilder(length);
         int i = 0;
         while (i < length) {
             int point = text.codePointAt(i);
-            boolean storable = point != 0 && !isHalf(point);
+            boolean storable = point != 0 && !isSurrogate(point);
             int next = i + Character.charCount(point);
-            kept.appendCodePoint(storable && next <= LONGEST ? point : REPLACEMENT);
+            kept.appendCodePoint(storable && next <= MAX_LENGTH ? point : REPLACEMENT);
             i = next;
         }
         return kept.toString();
     }
 
-    private static boolean isHalf(int point) {
+    private static boolean isSurrogate(int point) {
         return point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE;
     }
 }

@@ -17,7 +17,7 @@ final class PlatformThreads implements ThreadFactory {
     private final String prefix;
     private final @Nullable ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
     private final AtomicLong count = new AtomicLong();
-    private final Set<Thread> made = ConcurrentHashMap.newKeySet();
+    private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
 
     PlatformThreads(String prefix) {
         this.prefix = prefix;
@@ -25,18 +25,18 @@ final class PlatformThreads implements ThreadFactory {
 
     @Override
     public Thread newThread(Runnable task) {
-        made.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
+        threads.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
         Thread thread = new Thread(task, prefix + count.incrementAndGet());
         thread.setDaemon(true);
         // Any application thread can trigger a new worker, which would otherwise inherit that thread's class loader.
         thread.setContextClassLoader(classLoader);
-        made.add(thread);
+        threads.add(thread);
         return thread;
     }
 
     /** Returns whether this factory created the thread. */
-    boolean isOne(Thread thread) {
-        return made.contains(thread);
+    boolean owns(Thread thread) {
+        return threads.contains(thread);
     }
 
     /**
@@ -46,7 +46,7 @@ final class PlatformThreads implements ThreadFactory {
      * @return whether they ended before the deadline
      */
     boolean join(long deadline) {
-        for (Thread thread : made) {
+        for (Thread thread : threads) {
             if (thread != Thread.currentThread() && !join(thread, deadline)) {
                 return false;
             }

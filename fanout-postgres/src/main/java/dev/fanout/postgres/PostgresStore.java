@@ -64,19 +64,19 @@ import org.jspecify.annotations.Nullable;
 public final class PostgresStore implements Store<Connection> {
 
     /** How long closing waits for interrupted or finishing tasks. The engine has already waited for all others. */
-    private static final Duration STOP = Duration.ofMillis(500);
+    private static final Duration STOP_TIMEOUT = Duration.ofMillis(500);
 
     /** The connect and login timeout of the private pool. A value in the URL takes precedence. */
-    private static final Duration LOGIN = Duration.ofSeconds(5);
+    private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(5);
 
     /** The socket timeout of the private pool. Long, because the application's statements may run on that pool too. */
-    private static final Duration SOCKET = Duration.ofMinutes(1);
+    private static final Duration SOCKET_TIMEOUT = Duration.ofMinutes(1);
 
     private final SystemPlatform platform = SystemPlatform.create("worker");
     private final @Nullable HikariDataSource ownPool;
     private final StoreOpener storeOpener;
     private final PostgresAppends appends;
-    private final TenantNotifyDebouncer untold;
+    private final TenantNotifyDebouncer tenantNotifications;
     private final PostgresOutbox outbox;
     private final PostgresLog log;
     private final PostgresTenants tenants;
@@ -101,8 +101,8 @@ public final class PostgresStore implements Store<Connection> {
         this.interceptor = settings.interceptor;
         this.storeOpener = new StoreOpener(storeContext, settings.mode);
         this.appends = new PostgresAppends(storeContext);
-        this.untold = new TenantNotifyDebouncer(storeContext, platform);
-        this.outbox = new PostgresOutbox(storeContext, untold);
+        this.tenantNotifications = new TenantNotifyDebouncer(storeContext, platform);
+        this.outbox = new PostgresOutbox(storeContext, tenantNotifications);
         this.log = new PostgresLog(storeContext);
         this.tenants = new PostgresTenants(storeContext);
         this.cursors = new PostgresCursors(storeContext, settings.deliveries(), interceptor);
@@ -141,19 +141,19 @@ public final class PostgresStore implements Store<Connection> {
         pool.setJdbcUrl(Objects.requireNonNull(url, "url"));
         pool.setUsername(user);
         pool.setPassword(password);
-        return new Builder(sized(pool), pool).build();
+        return new Builder(configurePool(pool), pool).build();
     }
 
-    private static HikariDataSource sized(HikariDataSource pool) {
+    private static HikariDataSource configurePool(HikariDataSource pool) {
         // Do not widen to HikariConfig: the bytecode verifier would load HikariCP, which may be absent.
         pool.setPoolName("fanout");
         pool.setMaximumPoolSize(4);
         pool.setMinimumIdle(1);
-        pool.setConnectionTimeout(LOGIN.toMillis());
+        pool.setConnectionTimeout(LOGIN_TIMEOUT.toMillis());
         // The driver silently ignores a property whose value is not a String.
-        pool.addDataSourceProperty("connectTimeout", String.valueOf(LOGIN.toSeconds()));
-        pool.addDataSourceProperty("loginTimeout", String.valueOf(LOGIN.toSeconds()));
-        pool.addDataSourceProperty("socketTimeout", String.valueOf(SOCKET.toSeconds()));
+        pool.addDataSourceProperty("connectTimeout", String.valueOf(LOGIN_TIMEOUT.toSeconds()));
+        pool.addDataSourceProperty("loginTimeout", String.valueOf(LOGIN_TIMEOUT.toSeconds()));
+        pool.addDataSourceProperty("socketTimeout", String.valueOf(SOCKET_TIMEOUT.toSeconds()));
         // If the database is down, the engine waits for it. The application's startup must not fail or block.
         pool.setInitializationFailTimeout(-1);
         // MUST be set: otherwise HikariCP queries the isolation level once, on its first connection, and if that query
@@ -326,24 +326,24 @@ public final class PostgresStore implements Store<Connection> {
     public void close() {
         taken.set(true);
         wakes.stop();
-        platform.shutdown(STOP);
-        if (untold.any()) {
-            briefly(untold::tell, "fanout-last-notifications");
+        platform.shutdown(STOP_TIMEOUT);
+        if (tenantNotifications.hasPending()) {
+            runWithStopTimeout(tenantNotifications::flush, "fanout-last-notifications");
         }
         leases.close();
         claims.close();
         if (ownPool != null) {
-            briefly(ownPool::close, "fanout-pool-closer");
+            runWithStopTimeout(ownPool::close, "fanout-pool-closer");
         }
     }
 
-    /** Runs an action on a daemon thread and waits at most {@link #STOP}, in case the database is unresponsive. */
-    private static void briefly(Runnable action, String name) {
+    /** Runs an action on a daemon thread and waits at most {@link #STOP_TIMEOUT}, in case the database is unresponsive. */
+    private static void runWithStopTimeout(Runnable action, String name) {
         Thread closer = new Thread(action, name);
         closer.setDaemon(true);
         closer.start();
         try {
-            closer.join(STOP.toMillis());
+            closer.join(STOP_TIMEOUT.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -353,7 +353,7 @@ public final class PostgresStore implements Store<Connection> {
     public static final class Builder {
 
         /** The default for a pool of unknown size: half of the smallest default size among common pools. */
-        private static final int UNSEEN = 4;
+        private static final int DEFAULT_DELIVERIES = 4;
 
         private final DataSource pool;
         private final @Nullable HikariDataSource ownPool;
@@ -440,12 +440,12 @@ public final class PostgresStore implements Store<Connection> {
         }
 
         private int deliveries() {
-            Integer said = deliveries;
-            if (said != null) {
-                return said;
+            Integer configured = deliveries;
+            if (configured != null) {
+                return configured;
             }
             OptionalInt size = DirectConnections.sizeOf(pool);
-            return size.isPresent() ? Math.max(1, size.getAsInt() / 2) : UNSEEN;
+            return size.isPresent() ? Math.max(1, size.getAsInt() / 2) : DEFAULT_DELIVERIES;
         }
 
         /**

@@ -28,7 +28,7 @@ public final class SystemPlatform implements Platform {
     /** Long enough for a busy worker's next step to reuse a thread, and short enough to keep few threads when idle. */
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(5);
 
-    private final Randomness random = new Randomness();
+    private final BufferedSecureRandom random = new BufferedSecureRandom();
     private final PlatformThreads threads;
     private final ThreadPoolExecutor pool;
     private final ScheduledThreadPoolExecutor timer;
@@ -65,7 +65,7 @@ public final class SystemPlatform implements Platform {
 
     @Override
     public void executeAll(List<Runnable> tasks, int atOnce) {
-        new TogetherTasks(tasks).run(pool, atOnce);
+        new ParallelTasks(tasks).run(pool, atOnce);
     }
 
     @Override
@@ -76,7 +76,7 @@ public final class SystemPlatform implements Platform {
 
     @Override
     public boolean isInside() {
-        return threads.isOne(Thread.currentThread());
+        return threads.owns(Thread.currentThread());
     }
 
     @Override

@@ -51,12 +51,12 @@ public final class SpringAppender {
             Fanout<Connection> fanout, DataSource dataSource, PlatformTransactionManager manager) {
         Objects.requireNonNull(fanout, "fanout");
         Objects.requireNonNull(dataSource, "dataSource");
-        if (!(Objects.requireNonNull(manager, "manager") instanceof ConfigurableTransactionManager telling)) {
+        if (!(Objects.requireNonNull(manager, "manager") instanceof ConfigurableTransactionManager configurable)) {
             throw new IllegalArgumentException(manager.getClass().getName() + " does not report when a transaction"
                     + " begins: pass the underlying JdbcTransactionManager or JpaTransactionManager");
         }
         SpringAppender appender = new SpringAppender(fanout, unwrapped(dataSource), manager);
-        telling.addListener(appender.transactions);
+        configurable.addListener(appender.transactions);
         return appender;
     }
 

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class AppliedAwaiter<T> {
 
     /** Extra time for the first query, so that a zero timeout still gets a result. */
-    private static final long FIRST_LOOK = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long FIRST_QUERY_GRACE = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final long FIRST_PAUSE = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long LONGEST_PAUSE = TimeUnit.MILLISECONDS.toNanos(200);
@@ -63,7 +63,7 @@ public final class AppliedAwaiter<T> {
     /** Waits for one declared child. An interrupt ends the wait as a timeout, with the thread's interrupt flag set. */
     public Applied applied(String child, Appended appended, Duration timeout) {
         engine.checkNotClosed();
-        return new Look(declared(child), appended).until(end(timeout));
+        return new PendingWait(declared(child), appended).until(end(timeout));
     }
 
     /**
@@ -74,7 +74,9 @@ public final class AppliedAwaiter<T> {
         engine.checkNotClosed();
         long end = end(timeout);
         Map<String, Applied> applied = new LinkedHashMap<>();
-        engine.childRegistry().all().forEach(child -> applied.put(child.name(), new Look(child, appended).until(end)));
+        engine.childRegistry()
+                .all()
+                .forEach(child -> applied.put(child.name(), new PendingWait(child, appended).until(end)));
         return Collections.unmodifiableMap(applied);
     }
 
@@ -117,29 +119,29 @@ public final class AppliedAwaiter<T> {
     }
 
     /** One caller's wait for one child. Queries the store whenever the result may have changed. */
-    private final class Look implements Supplier<Optional<Applied>> {
+    private final class PendingWait implements Supplier<Optional<Applied>> {
         private final ChildSpec<T> child;
 
         /** Narrowed to the awaited event once that is known. */
         private volatile Appended appended;
 
         private @Nullable AppliedProbe appliedProbe;
-        private long ladder = FIRST_PAUSE;
-        private volatile long nextCall = platform.nanoTime();
-        private volatile boolean isTold;
+        private long backoff = FIRST_PAUSE;
+        private volatile long nextRequest = platform.nanoTime();
+        private volatile boolean expectsNotification;
 
-        Look(ChildSpec<T> child, Appended appended) {
+        PendingWait(ChildSpec<T> child, Appended appended) {
             this.child = child;
             this.appended = appended;
         }
 
         /** Registers the wait before each query, so that an event applied after the query still ends the wait. */
         Applied until(long end) {
-            long patience = end + FIRST_LOOK;
+            long queryDeadline = end + FIRST_QUERY_GRACE;
             while (true) {
                 Wait wait = notificationRouter.waiterRegistry().begin(child.name(), appended);
                 try {
-                    Optional<Applied> known = look(wait, patience);
+                    Optional<Applied> known = query(wait, queryDeadline);
                     if (known.isEmpty() && left(end) > 0 && wait.version() == appended.version()) {
                         platform.await(wait.done(), Math.min(pause(), left(end)));
                         known = wait.done().getNow(Optional.empty());
@@ -152,38 +154,38 @@ public final class AppliedAwaiter<T> {
                 } finally {
                     notificationRouter.waiterRegistry().end(wait);
                 }
-                patience = end;
+                queryDeadline = end;
             }
         }
 
-        private Optional<Applied> look(Wait wait, long patience) {
+        private Optional<Applied> query(Wait wait, long queryDeadline) {
             CompletableFuture<Optional<Applied>> answer =
-                    notificationRouter.probeLimiter(child.name()).ask(this);
+                    notificationRouter.probeLimiter(child.name()).execute(this);
             try {
-                platform.await(CompletableFuture.anyOf(answer, wait.done()), left(patience));
-                Optional<Applied> told = wait.done().getNow(Optional.empty());
-                if (told.isEmpty()) {
-                    platform.await(answer, left(patience));
+                platform.await(CompletableFuture.anyOf(answer, wait.done()), left(queryDeadline));
+                Optional<Applied> notified = wait.done().getNow(Optional.empty());
+                if (notified.isEmpty()) {
+                    platform.await(answer, left(queryDeadline));
                 }
-                return told.or(() -> found(answer));
+                return notified.or(() -> found(answer));
             } finally {
                 answer.cancel(false);
             }
         }
 
         private long pause() {
-            if (isTold) {
-                return left(nextCall);
+            if (expectsNotification) {
+                return left(nextRequest);
             }
-            long pause = ladder;
-            ladder = Math.min(2 * pause, LONGEST_PAUSE);
+            long pause = backoff;
+            backoff = Math.min(2 * pause, LONGEST_PAUSE);
             return pause;
         }
 
         @Override
         public Optional<Applied> get() {
             // MUST precede anything that can fail, or a waiter whose queries fail would spin without a pause.
-            isTold = false;
+            expectsNotification = false;
             return engine.layout().flatMap(this::ask);
         }
 
@@ -192,7 +194,7 @@ public final class AppliedAwaiter<T> {
             if (known == null) {
                 DeliveryPath deliveryPath =
                         DeliveryPath.to(child, engine.engineConfig(), engine.childRegistry(), layout);
-                if (!mayCome(deliveryPath, layout)) {
+                if (!mayReachChild(deliveryPath, layout)) {
                     return Optional.of(Applied.FILTERED);
                 }
                 known = new AppliedProbe(
@@ -202,10 +204,11 @@ public final class AppliedAwaiter<T> {
                         engine.engineConfig().settings().handlerTimeout());
                 appliedProbe = known;
             }
-            Optional<Applied> answer = known.ask(layout);
+            Optional<Applied> answer = known.query(layout);
             appended = new Appended(appended.entity(), List.of(known.awaited()), appended.streams(), false);
             if (answer.isEmpty()) {
-                isTold = awaited(layout).filter(this::callsOwner).isPresent();
+                expectsNotification =
+                        awaited(layout).filter(this::requestNotification).isPresent();
             }
             return answer;
         }
@@ -213,12 +216,12 @@ public final class AppliedAwaiter<T> {
         /**
          * A path that ends early may continue through a currently detached child that only other processes declare.
          */
-        private boolean mayCome(DeliveryPath deliveryPath, Layout layout) {
+        private boolean mayReachChild(DeliveryPath deliveryPath, Layout layout) {
             return appended.streams().contains(deliveryPath.root())
-                    || beyond(deliveryPath, layout).anyMatch(appended.streams()::contains);
+                    || detachedRoots(deliveryPath, layout).anyMatch(appended.streams()::contains);
         }
 
-        private Stream<String> beyond(DeliveryPath deliveryPath, Layout layout) {
+        private Stream<String> detachedRoots(DeliveryPath deliveryPath, Layout layout) {
             int end = layout.stream(deliveryPath.root()).map(Layout.Stream::no).orElse(-1);
             List<Stored> all = engine.store().attachments().all();
             return all.stream()
@@ -243,16 +246,16 @@ public final class AppliedAwaiter<T> {
          * Returns whether a notification will come, from this process or from a remote owner that has been sent a
          * request.
          */
-        private boolean callsOwner(Awaited awaited) {
+        private boolean requestNotification(Awaited awaited) {
             boolean isHere = notificationRouter.runs(awaited.child(), awaited.partition());
-            boolean hears = isHere || notificationRouter.listen();
-            if (hears && left(nextCall) <= 0) {
-                nextCall = platform.nanoTime() + RemoteWaits.REPEATED.toNanos();
+            boolean listening = isHere || notificationRouter.listen();
+            if (listening && left(nextRequest) <= 0) {
+                nextRequest = platform.nanoTime() + RemoteWaits.REQUEST_INTERVAL.toNanos();
                 if (!isHere) {
-                    notificationRouter.remoteWaits().call(awaited);
+                    notificationRouter.remoteWaits().request(awaited);
                 }
             }
-            return hears;
+            return listening;
         }
     }
 }

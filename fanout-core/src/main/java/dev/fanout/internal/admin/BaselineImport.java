@@ -46,13 +46,14 @@ public final class BaselineImport<T> {
      *
      * @param version the version of the progress entity
      */
-    private record Place(long version, @Nullable String after, long done, long total, long nanos, boolean over) {
+    private record ImportPosition(
+            long version, @Nullable String after, long done, long total, long nanos, boolean over) {
 
-        private static final Place START = new Place(0, null, 0, 0, 0, false);
+        private static final ImportPosition START = new ImportPosition(0, null, 0, 0, 0, false);
 
-        static Place of(Event event) {
+        static ImportPosition of(Event event) {
             Map<String, String> headers = event.headers();
-            return new Place(
+            return new ImportPosition(
                     event.version(),
                     headers.get("after"),
                     Long.parseLong(headers.getOrDefault("done", "0")),
@@ -83,10 +84,10 @@ public final class BaselineImport<T> {
      */
     public Progress run(Consumer<? super Progress> watcher) throws Exception {
         Appends<T> appends = engine.requireOpen().appends();
-        Place place = stored(appends);
+        ImportPosition place = stored(appends);
         watcher.accept(progress(place));
         while (!place.over()) {
-            Place from = place;
+            ImportPosition from = place;
             try {
                 place = appends.inTransaction(tx -> next(tx, from));
                 engine.appended(true);
@@ -101,14 +102,14 @@ public final class BaselineImport<T> {
         return progress(place);
     }
 
-    private Place stored(Appends<T> appends) throws Exception {
+    private ImportPosition stored(Appends<T> appends) throws Exception {
         Optional<Entity> known = appends.inTransaction(tx -> appends.find(tx, name));
         return known.flatMap(entity -> engine.store().log().event(name, entity.version()))
-                .map(Place::of)
-                .orElse(Place.START);
+                .map(ImportPosition::of)
+                .orElse(ImportPosition.START);
     }
 
-    private Place next(T tx, Place from) throws Exception {
+    private ImportPosition next(T tx, ImportPosition from) throws Exception {
         long begun = platform.nanoTime();
         long total = from.version() == 0 ? rows.count(tx) : from.total();
         List<Row> some = read(tx, from.after());
@@ -118,7 +119,7 @@ public final class BaselineImport<T> {
                     "baseline " + name.id() + ": the rows after key '" + FanoutException.oneLine(after)
                             + "' end with that key again, and so would never end: return only rows after that key");
         }
-        Place to = new Place(
+        ImportPosition to = new ImportPosition(
                 from.version() + 1,
                 after,
                 from.done() + some.size(),
@@ -127,21 +128,21 @@ public final class BaselineImport<T> {
                 some.isEmpty());
         List<Append> batch = new ArrayList<>();
         some.forEach(row -> batch.add(row.append()));
-        batch.add(saying(from, to));
+        batch.add(progressEvent(from, to));
         append.accept(tx, batch);
         return to;
     }
 
     private List<Row> read(T tx, @Nullable String after) throws Exception {
-        String said = "baseline " + name.id() + ": next(..) returned ";
+        String prefix = "baseline " + name.id() + ": next(..) returned ";
         List<Row> some = Objects.requireNonNull(
-                rows.next(tx, after, ROWS), () -> said + "null; return an empty list at the end");
+                rows.next(tx, after, ROWS), () -> prefix + "null; return an empty list at the end");
         String last = after;
         for (Row row : some) {
             String key = last;
             last = Objects.requireNonNull(
                             row,
-                            () -> said + "a null among its rows, "
+                            () -> prefix + "a null among its rows, "
                                     + (key == null ? "the first of all" : "behind the one with key '" + key + "'")
                                     + "; omit rows that should not be imported")
                     .key();
@@ -149,7 +150,7 @@ public final class BaselineImport<T> {
         return some;
     }
 
-    private Append saying(Place from, Place to) {
+    private Append progressEvent(ImportPosition from, ImportPosition to) {
         Append place = Append.to(name)
                 .expecting(from.version())
                 .eventJson(to.over() ? "baseline.imported" : "baseline.continued", "null")
@@ -162,7 +163,7 @@ public final class BaselineImport<T> {
         return to.over() ? place.header("over", "true") : place;
     }
 
-    private Progress progress(Place place) {
+    private Progress progress(ImportPosition place) {
         return new Progress(
                 name.id(),
                 place.done(),

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  */
 public final class DefaultChildren<T> implements Children<T> {
 
-    private static final int LISTED = 1_000;
+    private static final int DEFAULT_LIST_LIMIT = 1_000;
 
     private final Engine<T> engine;
 
@@ -109,7 +109,7 @@ public final class DefaultChildren<T> implements Children<T> {
 
     @Override
     public List<ParkedEntity> parked(String child) {
-        return parked(child, LISTED);
+        return parked(child, DEFAULT_LIST_LIMIT);
     }
 
     @Override
@@ -122,20 +122,20 @@ public final class DefaultChildren<T> implements Children<T> {
 
     @Override
     public long requeue(String child) {
-        return ask(child, Optional.empty(), Wish.REQUEUE);
+        return request(child, Optional.empty(), Wish.REQUEUE);
     }
 
     @Override
     public boolean requeue(String child, EntityRef entity) {
-        return ask(child, Optional.of(Objects.requireNonNull(entity, "entity")), Wish.REQUEUE) > 0;
+        return request(child, Optional.of(Objects.requireNonNull(entity, "entity")), Wish.REQUEUE) > 0;
     }
 
     @Override
     public boolean discard(String child, EntityRef entity) {
-        return ask(child, Optional.of(Objects.requireNonNull(entity, "entity")), Wish.DISCARD) > 0;
+        return request(child, Optional.of(Objects.requireNonNull(entity, "entity")), Wish.DISCARD) > 0;
     }
 
-    private long ask(String child, Optional<EntityRef> entity, Wish wish) {
+    private long request(String child, Optional<EntityRef> entity, Wish wish) {
         long entities = engine.store().parked().request(attached(child), entity, wish);
         engine.changed();
         return entities;
@@ -160,7 +160,7 @@ public final class DefaultChildren<T> implements Children<T> {
                 attachment.delay(),
                 engine.childRegistry()
                         .find(attachment.declared())
-                        .filter(spec -> Declarations.fits(spec, attachment, layout))
+                        .filter(spec -> Declarations.matches(spec, attachment, layout))
                         .isPresent(),
                 stored.needsRebuild(),
                 attachment.generation(),
@@ -174,7 +174,7 @@ public final class DefaultChildren<T> implements Children<T> {
 
     @Override
     public Verified verify(String child, Inventory inventory, Collection<EntityRef> sample) throws Exception {
-        return projectionVerifier(child, inventory).of(List.copyOf(Arguments.complete("sample", sample)));
+        return projectionVerifier(child, inventory).of(List.copyOf(Arguments.requireNonNullElements("sample", sample)));
     }
 
     @Override

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 public final class DefaultQueue implements Queue {
 
     private static final SafeLogger LOG = SafeLogger.of(DefaultQueue.class);
-    private static final int MOST = 10_000;
+    private static final int MAX_CLAIM = 10_000;
 
     private final String name;
     private final Engine<?> engine;
@@ -60,7 +60,7 @@ public final class DefaultQueue implements Queue {
     @Override
     public int register(List<InstanceSpec> instances) {
         Map<List<String>, Registration> last = new LinkedHashMap<>();
-        for (InstanceSpec spec : Arguments.complete("instances", instances)) {
+        for (InstanceSpec spec : Arguments.requireNonNullElements("instances", instances)) {
             last.put(List.of(spec.tenant(), spec.id()), registration(spec));
         }
         engine.nodeCapabilities().check(name, instances, engine.requireOpen().leases(), engine.isRunning());
@@ -142,7 +142,7 @@ public final class DefaultQueue implements Queue {
 
     @Override
     public List<Item> claim(int most, Duration lease) {
-        List<Item> items = itemClaimer().claim(checkMost(most), ConsumerSpec.checkLease(lease));
+        List<Item> items = itemClaimer().claim(checkClaimSize(most), ConsumerSpec.checkLease(lease));
         checkKnown(items);
         return items;
     }
@@ -151,14 +151,14 @@ public final class DefaultQueue implements Queue {
     public List<Item> claim(String tenant, String instance, int most, Duration lease) {
         InstanceSpec named = named(tenant, instance);
         List<Item> items =
-                itemClaimer().claim(named.tenant(), named.id(), checkMost(most), ConsumerSpec.checkLease(lease));
+                itemClaimer().claim(named.tenant(), named.id(), checkClaimSize(most), ConsumerSpec.checkLease(lease));
         checkKnown(items);
         return items;
     }
 
-    private static int checkMost(int most) {
-        if (most < 1 || most > MOST) {
-            throw new IllegalArgumentException("claim of " + most + " items; use 1 to " + MOST);
+    private static int checkClaimSize(int most) {
+        if (most < 1 || most > MAX_CLAIM) {
+            throw new IllegalArgumentException("claim of " + most + " items; use 1 to " + MAX_CLAIM);
         }
         return most;
     }
@@ -173,7 +173,7 @@ public final class DefaultQueue implements Queue {
 
     @Override
     public Settled acknowledge(List<Item> items) {
-        return itemClaimer().acknowledge(Arguments.complete("items", items));
+        return itemClaimer().acknowledge(Arguments.requireNonNullElements("items", items));
     }
 
     @Override
@@ -182,17 +182,18 @@ public final class DefaultQueue implements Queue {
             throw new IllegalArgumentException(
                     "release for " + delay + "; use zero or more, at most " + ChildSpec.LONGEST_DELAY);
         }
-        return itemClaimer().release(Arguments.complete("items", items), delay);
+        return itemClaimer().release(Arguments.requireNonNullElements("items", items), delay);
     }
 
     @Override
     public Settled fail(List<Item> items, String cause) {
-        return itemClaimer().fail(Arguments.complete("items", items), Objects.requireNonNull(cause, "cause"));
+        return itemClaimer()
+                .fail(Arguments.requireNonNullElements("items", items), Objects.requireNonNull(cause, "cause"));
     }
 
     @Override
     public Settled extend(List<Item> items, Duration lease) {
-        return itemClaimer().extend(Arguments.complete("items", items), ConsumerSpec.checkLease(lease));
+        return itemClaimer().extend(Arguments.requireNonNullElements("items", items), ConsumerSpec.checkLease(lease));
     }
 
     @Override

@@ -48,7 +48,7 @@ import java.util.function.Consumer;
  */
 public final class DefaultRebuilds<T> implements Rebuilds<T> {
 
-    private static final long LOOK = Duration.ofMillis(200).toNanos();
+    private static final long POLL_INTERVAL = Duration.ofMillis(200).toNanos();
 
     private final Engine<T> engine;
     private final BiConsumer<T, List<Append>> append;
@@ -67,7 +67,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     public Rebuild start(String child, Option... options) {
         Objects.requireNonNull(child, "child");
         Objects.requireNonNull(options, "options");
-        Set<Option> how = Set.copyOf(Arguments.complete("options", Arrays.asList(options)));
+        Set<Option> how = Set.copyOf(Arguments.requireNonNullElements("options", Arrays.asList(options)));
         Store<T> store = engine.requireOpen();
         ChildSpec<T> spec = engine.childRegistry()
                 .find(child)
@@ -83,7 +83,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         // MUST NOT use the cached layout: another process may have reattached the child differently.
         Layout layout = store.leases().survey().layout();
         boolean empties =
-                form == Form.IN_PLACE && saysHowToEmpty(serving(spec, layout), spec.transactional() == null ? 0 : 1);
+                form == Form.IN_PLACE && implementsReset(serving(spec, layout), spec.transactional() == null ? 0 : 1);
         if (form == Form.IN_PLACE && !effects && !empties) {
             throw refused(
                     spec,
@@ -91,7 +91,8 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
                             + " override reset(), also in what open(..) of Generations returns, or pass SIDE_EFFECTS to repeat"
                             + " all effects");
         }
-        DeliveryPath deliveryPath = DeliveryPath.whole(spec, engine.engineConfig(), engine.childRegistry(), layout);
+        DeliveryPath deliveryPath =
+                DeliveryPath.requireComplete(spec, engine.engineConfig(), engine.childRegistry(), layout);
         Instant pruned = layout.stream(deliveryPath.root())
                 .map(root -> store.history().pruned().get(root.no()))
                 .orElse(null);
@@ -150,12 +151,12 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         int generation = layout.attachment(child.name())
                 .map(Layout.Attachment::generation)
                 .orElse(0);
-        Generations<?> copies = ProjectionCapabilities.generations(child);
-        if (generation == 0 || copies == null) {
+        Generations<?> generations = ProjectionCapabilities.generations(child);
+        if (generation == 0 || generations == null) {
             return declared;
         }
         try {
-            return copies.open(generation);
+            return generations.open(generation);
         } catch (Exception failure) {
             throw new StartRefusedException(
                     "child '" + child.name() + "' is not rebuilt: its generation " + generation + " can't be opened: "
@@ -165,7 +166,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     }
 
     /** Checks in advance, because the default {@code reset} would throw only after the child has been stopped. */
-    private static boolean saysHowToEmpty(Object projection, int parameters) {
+    private static boolean implementsReset(Object projection, int parameters) {
         if (projection instanceof ProjectionAdapter adapter) {
             return adapter.canReset();
         }
@@ -199,14 +200,14 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
                     || Thread.currentThread().isInterrupted()) {
                 return now;
             }
-            platform.await(new CompletableFuture<>(), Math.min(left, LOOK));
-            now = later(child, now);
+            platform.await(new CompletableFuture<>(), Math.min(left, POLL_INTERVAL));
+            now = pollLatest(child, now);
         }
         return now;
     }
 
     /** Keeps waiting through a database outage. */
-    private Optional<Rebuild> later(String child, Optional<Rebuild> last) {
+    private Optional<Rebuild> pollLatest(String child, Optional<Rebuild> last) {
         try {
             return engine.requireOpen().history().latest(child);
         } catch (StoreUnavailableException away) {

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 public final class HistoryPruning {
 
     private static final SafeLogger LOG = SafeLogger.of(HistoryPruning.class);
-    private static final int EVENTS = 10_000;
+    private static final int BATCH_SIZE = 10_000;
 
     private final Engine<?> engine;
 
@@ -48,10 +48,10 @@ public final class HistoryPruning {
             throw new HistoryNeededException(needing);
         }
         long removed = 0;
-        Pruned batch = history.prune(before, 0, EVENTS);
+        Pruned batch = history.prune(before, 0, BATCH_SIZE);
         while (batch.events() > 0) {
             removed += batch.events();
-            batch = history.prune(before, batch.last(), EVENTS);
+            batch = history.prune(before, batch.last(), BATCH_SIZE);
         }
         if (needing.isEmpty() || removed == 0) {
             LOG.info("pruned history before={} events={}", before, removed);

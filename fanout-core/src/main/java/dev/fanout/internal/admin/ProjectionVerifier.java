@@ -35,7 +35,7 @@ import java.util.Set;
  */
 final class ProjectionVerifier {
 
-    private static final int PART = 1_000;
+    private static final int PAGE_SIZE = 1_000;
 
     /**
      * Marks the start of the second phase. A position is an entity number in the first phase, and an entity in the
@@ -60,8 +60,8 @@ final class ProjectionVerifier {
         if (place.contains(LISTED)) {
             return listed(place);
         }
-        List<Holding> applied = store.attachments().holdings(child, place.isEmpty() ? 0 : number(place), PART);
-        String next = applied.size() < PART
+        List<Holding> applied = store.attachments().holdings(child, place.isEmpty() ? 0 : number(place), PAGE_SIZE);
+        String next = applied.size() < PAGE_SIZE
                 ? LISTED
                 : Long.toString(applied.get(applied.size() - 1).entityNo());
         return new Verified(applied.size(), compare(applied), Optional.of(next), needsRebuild());
@@ -69,7 +69,7 @@ final class ProjectionVerifier {
 
     private Verified listed(String place) throws Exception {
         EntityRef after = place.equals(LISTED) ? null : entity(place);
-        List<EntityRef> there = inventory.list(after, PART);
+        List<EntityRef> there = inventory.list(after, PAGE_SIZE);
         if (after != null && there.contains(after)) {
             throw new IllegalStateException("Inventory.list(after, limit) lists " + after
                     + " again, but must list only the entities after it: the comparison would never end");
@@ -87,14 +87,14 @@ final class ProjectionVerifier {
         try {
             return Long.parseLong(place);
         } catch (NumberFormatException junk) {
-            throw noPlace(place);
+            throw invalidPosition(place);
         }
     }
 
     private static EntityRef entity(String place) {
         String[] parts = place.split(LISTED, 3);
         if (parts.length < 3) {
-            throw noPlace(place);
+            throw invalidPosition(place);
         }
         return new EntityRef(decoded(parts[0]), decoded(parts[1]), parts[2]);
     }
@@ -112,7 +112,7 @@ final class ProjectionVerifier {
         return name.replace("%2F", LISTED).replace("%25", "%");
     }
 
-    private static IllegalArgumentException noPlace(String place) {
+    private static IllegalArgumentException invalidPosition(String place) {
         return new IllegalArgumentException(
                 "'" + FanoutException.oneLine(place) + "' is not a verification position: use Verified.next()");
     }

@@ -48,13 +48,13 @@ public final class AppendPlan {
         if (batch.isEmpty()) {
             throw new AppendRefusedException("an empty batch was appended; pass at least one append");
         }
-        BatchEncoder documents = new BatchEncoder(batch, codec, settings);
+        BatchEncoder encoder = new BatchEncoder(batch, codec, settings);
         List<EntityAppend> resolved = new ArrayList<>(batch.size());
         List<Set<String>> streams = new ArrayList<>(batch.size());
         for (Append append : batch) {
             refuseWithoutEvent(append);
             Routes.Target target = routes.of(append);
-            resolved.add(resolve(append, target, documents, platform));
+            resolved.add(resolve(append, target, encoder, platform));
             streams.add(target.names());
         }
         if (batch.size() == 1) {
@@ -104,18 +104,17 @@ public final class AppendPlan {
         }
     }
 
-    private static EntityAppend resolve(
-            Append append, Routes.Target target, BatchEncoder documents, Platform platform) {
+    private static EntityAppend resolve(Append append, Routes.Target target, BatchEncoder encoder, Platform platform) {
         List<Route> where = target.routes(append.entity());
         long headers = NewEvent.size(append.headers());
         List<NewEvent> events = new ArrayList<>(append.events().size());
         for (Append.NewEvent event : append.events()) {
-            String payload = documents.encode(event.payload(), "payload of " + event.type(), headers);
+            String payload = encoder.encode(event.payload(), "payload of " + event.type(), headers);
             UUID id = randomId(platform);
             events.add(new NewEvent(id, event.type(), payload, append.headers(), event.deleted(), where));
         }
         Optional<String> state =
-                append.state().map(content -> documents.encode(content, "state of " + append.entity(), 0));
+                append.state().map(content -> encoder.encode(content, "state of " + append.entity(), 0));
         return new EntityAppend(
                 append.entity(), append.expecting(), append.sourceVersion(), state, events, append.key());
     }

@@ -63,7 +63,7 @@ public final class Routes {
      */
     public static Routes of(List<StreamSpec> declared, Layout layout) {
         declared.forEach(spec -> checkStored(spec, layout));
-        return again(declared, layout);
+        return refresh(declared, layout);
     }
 
     /**
@@ -71,12 +71,12 @@ public final class Routes {
      * still succeeds, and its events go only to the history. A stream that another process has recreated under the same
      * name is used with its stored settings.
      */
-    public static Routes again(List<StreamSpec> declared, Layout layout) {
+    public static Routes refresh(List<StreamSpec> declared, Layout layout) {
         Routes routes = new Routes(layout);
         declared.forEach(routes::add);
         declared.stream()
                 .flatMap(spec -> spec.entityTypes().stream())
-                .forEach(type -> routes.byType.computeIfAbsent(type, routes::allCarrying));
+                .forEach(type -> routes.byType.computeIfAbsent(type, routes::streamsForType));
         return routes;
     }
 
@@ -97,7 +97,7 @@ public final class Routes {
         return Set.copyOf(deleted);
     }
 
-    private Target allCarrying(String type) {
+    private Target streamsForType(String type) {
         return Target.of(byName.values().stream()
                 .filter(stream -> stream.entityTypes().contains(type))
                 .toList());
@@ -105,7 +105,7 @@ public final class Routes {
 
     /** Returns whether these routes were built from this layout instance. */
     @SuppressWarnings("ReferenceEquality") // Runs on every append. An equal, reloaded layout costs one refresh.
-    public boolean isOf(Layout now) {
+    public boolean isBuiltFrom(Layout now) {
         return layout == now;
     }
 
@@ -116,15 +116,15 @@ public final class Routes {
      *     history-only
      */
     public Target of(Append append) {
-        Target target = append.streams().isEmpty() ? carrying(append) : named(append);
+        Target target = append.streams().isEmpty() ? byEntityType(append) : named(append);
         if (append.isHistoryOnly()) {
-            refuseBoth(append);
+            checkNoStreams(append);
             return Target.NOWHERE;
         }
         return target;
     }
 
-    private static void refuseBoth(Append append) {
+    private static void checkNoStreams(Append append) {
         if (!append.streams().isEmpty()) {
             throw new AppendRefusedException(append + " says historyOnly() and publish("
                     + String.join(", ", append.streams()) + "): its events go to streams or they don't; leave one out");
@@ -142,7 +142,7 @@ public final class Routes {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    private Target carrying(Append append) {
+    private Target byEntityType(Append append) {
         String type = append.entity().type();
         Target target = byType.get(type);
         if (target == null && !append.isHistoryOnly()) {

@@ -47,21 +47,21 @@ public final class AppliedProbe {
     }
 
     /** Returns the outcome, or empty if there is none yet. */
-    public Optional<Applied> ask(Layout layout) {
+    public Optional<Applied> query(Layout layout) {
         Optional<Gate> gate = gate(deliveryPath.links().get(0), layout);
-        if (!hasReached(gate) && (gate.map(Gate::parked).orElse(false) || isParkedOnTheWay(layout))) {
+        if (!hasReached(gate) && (gate.map(Gate::parked).orElse(false) || isParkedUpstream(layout))) {
             return Optional.of(Applied.PARKED);
         }
         if (!hasReached(gate) && isFiltered()) {
             return Optional.of(Applied.FILTERED);
         }
         if (hasReached(gate)) {
-            return Optional.of(isThere() ? Applied.APPLIED : Applied.FILTERED);
+            return Optional.of(isAwaitedEvent() ? Applied.APPLIED : Applied.FILTERED);
         }
 
         return layout.attachment(deliveryPath.links().get(0).child())
                 .flatMap(layout::filling)
-                .filter(this::isFilling)
+                .filter(this::isBackfilling)
                 .map(rebuild -> Applied.REBUILDING);
     }
 
@@ -70,7 +70,7 @@ public final class AppliedProbe {
     }
 
     /** Checks the store, because the rebuild in the cached layout may have ended. */
-    private boolean isFilling(Layout.Rebuilding rebuild) {
+    private boolean isBackfilling(Layout.Rebuilding rebuild) {
         return store.history()
                 .rebuild(rebuild)
                 .filter(now -> !now.state().isOver())
@@ -85,7 +85,7 @@ public final class AppliedProbe {
      * A rolled-back version is reused by the next event, so compare ids. An event pruned from the history counts as
      * present.
      */
-    private boolean isThere() {
+    private boolean isAwaitedEvent() {
         return store.log()
                 .event(entity, awaited.version())
                 .map(Event::id)
@@ -127,10 +127,10 @@ public final class AppliedProbe {
     }
 
     /** Upstream children run no user code except filters, so only those with a filter can park an event. */
-    private boolean isParkedOnTheWay(Layout layout) {
+    private boolean isParkedUpstream(Layout layout) {
         return deliveryPath.links().stream()
                 .skip(1)
-                .filter(link -> !link.childFilter().isAll())
+                .filter(link -> !link.childFilter().acceptsAll())
                 .anyMatch(link -> gate(link, layout)
                         .filter(gate -> gate.parked() && gate.version() < awaited.version())
                         .isPresent());

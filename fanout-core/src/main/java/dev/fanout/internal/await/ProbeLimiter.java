@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProbeLimiter {
 
-    static final int AT_ONCE = 16;
+    static final int MAX_CONCURRENT = 16;
 
     private final Platform platform;
-    private final Deque<Asked<?>> waiting = new ArrayDeque<>();
-    private int asking;
+    private final Deque<PendingQuery<?>> waiting = new ArrayDeque<>();
+    private int active;
 
     public ProbeLimiter(Platform platform) {
         this.platform = platform;
@@ -30,34 +30,34 @@ public final class ProbeLimiter {
     /**
      * Runs a query, or queues it if the limit is reached. A caller that no longer needs the result cancels the future.
      */
-    public <R> CompletableFuture<R> ask(Supplier<R> question) {
-        Asked<R> asked = new Asked<>(question, new CompletableFuture<>());
-        if (isAskedNow(asked)) {
+    public <R> CompletableFuture<R> execute(Supplier<R> query) {
+        PendingQuery<R> pending = new PendingQuery<>(query, new CompletableFuture<>());
+        if (enqueue(pending)) {
             try {
                 platform.execute(this::work);
             } catch (RejectedExecutionException | OutOfMemoryError refused) {
                 // The platform is shut down or out of threads.
-                giveUp(asked).forEach(one -> one.answer().completeExceptionally(refused));
+                giveUp(pending).forEach(one -> one.answer().completeExceptionally(refused));
             }
         }
-        return asked.answer();
+        return pending.answer();
     }
 
-    private synchronized boolean isAskedNow(Asked<?> question) {
-        waiting.add(question);
-        if (asking == AT_ONCE) {
+    private synchronized boolean enqueue(PendingQuery<?> query) {
+        waiting.add(query);
+        if (active == MAX_CONCURRENT) {
             return false;
         }
-        asking++;
+        active++;
         return true;
     }
 
     /** Returns the queries that no thread is left to run. */
-    private synchronized List<Asked<?>> giveUp(Asked<?> question) {
-        waiting.remove(question);
-        asking--;
-        List<Asked<?>> left = new ArrayList<>(List.of(question));
-        if (asking == 0) {
+    private synchronized List<PendingQuery<?>> giveUp(PendingQuery<?> query) {
+        waiting.remove(query);
+        active--;
+        List<PendingQuery<?>> left = new ArrayList<>(List.of(query));
+        if (active == 0) {
             left.addAll(waiting);
             waiting.clear();
         }
@@ -65,25 +65,25 @@ public final class ProbeLimiter {
     }
 
     private void work() {
-        for (Asked<?> question = next(); question != null; question = next()) {
-            question.ask();
+        for (PendingQuery<?> query = next(); query != null; query = next()) {
+            query.ask();
         }
     }
 
-    private synchronized @Nullable Asked<?> next() {
-        Asked<?> next = waiting.poll();
+    private synchronized @Nullable PendingQuery<?> next() {
+        PendingQuery<?> next = waiting.poll();
         if (next == null) {
-            asking--;
+            active--;
         }
         return next;
     }
 
-    private record Asked<R>(Supplier<R> question, CompletableFuture<R> answer) {
+    private record PendingQuery<R>(Supplier<R> query, CompletableFuture<R> answer) {
 
         void ask() {
             if (!answer.isDone()) {
                 try {
-                    answer.complete(question.get());
+                    answer.complete(query.get());
                 } catch (Throwable failure) {
                     answer.completeExceptionally(failure);
                 }

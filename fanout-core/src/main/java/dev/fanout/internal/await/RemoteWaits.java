@@ -22,16 +22,16 @@ import java.util.concurrent.RejectedExecutionException;
  * missed wake-up if the owner responds before it watches, omits the first response, or checks for watches before it
  * commits.
  * <p><b>Timeouts cover the rest.</b> Messages are lost with connections, and owners change. The waiter therefore
- * queries and repeats its request every {@link #REPEATED}, and a watch without a new request expires after {@link
- * #KEPT}.
+ * queries and repeats its request every {@link #REQUEST_INTERVAL}, and a watch without a new request expires after {@link
+ * #WATCH_TTL}.
  */
 public final class RemoteWaits {
 
     /** How often a waiter repeats its request. */
-    public static final Duration REPEATED = Duration.ofSeconds(1);
+    public static final Duration REQUEST_INTERVAL = Duration.ofSeconds(1);
 
     /** Longer than the gap between two requests, even on a loaded machine. */
-    static final Duration KEPT = REPEATED.multipliedBy(3);
+    static final Duration WATCH_TTL = REQUEST_INTERVAL.multipliedBy(3);
 
     private final WaiterRegistry waiterRegistry;
     private final Wakes wakes;
@@ -47,18 +47,18 @@ public final class RemoteWaits {
     }
 
     /** Sends a request to the owner of the awaited partition. */
-    public void call(Awaited awaited) {
-        aside(() -> wakes.call(awaited));
+    public void request(Awaited awaited) {
+        sendAsync(() -> wakes.call(awaited));
     }
 
     /** Registers a watch for a remote waiter. Called on the partition's owner. */
     public synchronized void watch(Awaited awaited) {
         end(awaited);
         Wait begun = waiterRegistry.begin(awaited);
-        CompletableFuture<Void> unused = begun.done().thenRun(() -> answer(awaited));
-        watches.put(awaited, new Watch(begun, platform.schedule(KEPT, () -> end(awaited))));
+        CompletableFuture<Void> unused = begun.done().thenRun(() -> respond(awaited));
+        watches.put(awaited, new Watch(begun, platform.schedule(WATCH_TTL, () -> end(awaited))));
         // MUST follow registering the watch: the query that this triggers finds events applied earlier.
-        answer(awaited);
+        respond(awaited);
     }
 
     private synchronized void end(Awaited awaited) {
@@ -69,12 +69,12 @@ public final class RemoteWaits {
         }
     }
 
-    private void answer(Awaited awaited) {
-        aside(() -> wakes.answer(awaited));
+    private void respond(Awaited awaited) {
+        sendAsync(() -> wakes.answer(awaited));
     }
 
     /** Sends on another thread, because neither the store's listener thread nor a delivering worker may block. */
-    private void aside(Runnable message) {
+    private void sendAsync(Runnable message) {
         try {
             platform.execute(() -> quietly(message));
         } catch (RejectedExecutionException closed) {

@@ -56,14 +56,14 @@ public final class WaiterRegistry {
 
     private final Map<Key, List<Wait>> waits = new HashMap<>();
 
-    private volatile Consumer<String> hearer = child -> {};
+    private volatile Consumer<String> appliedListener = child -> {};
 
     /** Creates an empty registry. */
     public WaiterRegistry() {}
 
     /** Sets the callback that receives a child's name whenever it applies events. It must be fast and thread-safe. */
-    public void tell(Consumer<String> told) {
-        hearer = told;
+    public void onApplied(Consumer<String> listener) {
+        appliedListener = listener;
     }
 
     /** Registers a local wait for the last event of an append. The caller must {@link #end} it. */
@@ -97,7 +97,7 @@ public final class WaiterRegistry {
 
     /** Completes the waits for events that a child has applied, durably as far as this process knows. */
     public void applied(String child, List<Event> events) {
-        hearer.accept(child);
+        appliedListener.accept(child);
         settle(child, events);
     }
 

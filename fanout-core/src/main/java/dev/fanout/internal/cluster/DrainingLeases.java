@@ -16,7 +16,7 @@ public final class DrainingLeases {
     private volatile Duration longestLease = Duration.ZERO;
     private volatile Set<String> resources = Set.of();
 
-    public void saw(Survey survey, List<Node> alive) {
+    public void update(Survey survey, List<Node> alive) {
         longestLease = alive.stream()
                 .map(Node::leaseLength)
                 .max(Comparator.naturalOrder())

@@ -16,25 +16,28 @@ import java.util.stream.Collectors;
  */
 final class FailureDetector {
 
-    private record Seen(long heartbeat, long at, long leaseNanos) {}
+    private record LastHeartbeat(long heartbeat, long at, long leaseNanos) {}
 
-    private Map<Long, Seen> seen = new HashMap<>();
+    private Map<Long, LastHeartbeat> seen = new HashMap<>();
 
     /** Records the heartbeats of a survey, and drops nodes that are no longer listed. */
-    void saw(List<Node> nodes, long now) {
-        Map<Long, Seen> current = new HashMap<>();
+    void update(List<Node> nodes, long now) {
+        Map<Long, LastHeartbeat> current = new HashMap<>();
         for (Node node : nodes) {
-            Seen before = seen.get(node.no());
+            LastHeartbeat before = seen.get(node.no());
             boolean moved = before == null || before.heartbeat != node.heartbeat();
             current.put(
                     node.no(),
-                    moved ? new Seen(node.heartbeat(), now, node.leaseLength().toNanos()) : before);
+                    moved
+                            ? new LastHeartbeat(
+                                    node.heartbeat(), now, node.leaseLength().toNanos())
+                            : before);
         }
         seen = current;
     }
 
     boolean isAlive(long node, long now) {
-        Seen last = seen.get(node);
+        LastHeartbeat last = seen.get(node);
         return last != null && now - last.at < last.leaseNanos;
     }
 

@@ -56,7 +56,7 @@ public final class LeaseResources<T> {
             List<Attachment> attached = layout.attachments().stream()
                     .filter(attachment -> attachment.declared().equals(spec.name()))
                     .toList();
-            if (!attached.stream().allMatch(attachment -> Declarations.fits(spec, attachment, layout))) {
+            if (!attached.stream().allMatch(attachment -> Declarations.matches(spec, attachment, layout))) {
                 replaced.add(spec.name());
                 continue;
             }
@@ -73,8 +73,8 @@ public final class LeaseResources<T> {
         all.put(
                 resource,
                 new Job(
-                        NodeCapabilities.toLead(rebuild.rebuild(), layout),
-                        NodeCapabilities.toLeadWell(rebuild.rebuild()),
+                        NodeCapabilities.requiredToCoordinate(rebuild.rebuild(), layout),
+                        NodeCapabilities.preferredToCoordinate(rebuild.rebuild()),
                         rebuild));
     }
 
@@ -85,16 +85,16 @@ public final class LeaseResources<T> {
             Child<T> child = new Child<>(spec, attachment, new StreamPartition(stream.no(), partition), incarnation);
             children.put(resource, child);
             if (!attachment.paused()) {
-                all.put(resource, new Job(NodeCapabilities.toRun(attachment, layout), child));
+                all.put(resource, new Job(NodeCapabilities.requiredToRun(attachment, layout), child));
             }
         }
     }
 
     /** Returns this instance, or a new one if the layout, the declarations or the incarnation have changed. */
-    public LeaseResources<T> of(Layout now, List<ChildSpec<T>> known, int life) {
-        return layout.equals(now) && specs.equals(known) && incarnation == life
+    public LeaseResources<T> of(Layout now, List<ChildSpec<T>> known, int currentIncarnation) {
+        return layout.equals(now) && specs.equals(known) && incarnation == currentIncarnation
                 ? this
-                : new LeaseResources<>(now, known, life);
+                : new LeaseResources<>(now, known, currentIncarnation);
     }
 
     public Layout layout() {

@@ -27,7 +27,7 @@ public final class Membership implements Worker {
     private final String name;
     private final Supplier<Set<String>> children;
 
-    private Set<String> told = Set.of();
+    private Set<String> advertised = Set.of();
     private volatile long node = -1;
     private volatile long renewed;
     private volatile long reused = -1;
@@ -57,14 +57,14 @@ public final class Membership implements Worker {
     @Override
     public NextStep step() {
         long begun = platform.nanoTime();
-        Set<String> able = withdrawn ? Set.of() : children.get();
+        Set<String> capabilities = withdrawn ? Set.of() : children.get();
         if (node >= 0 && node != reused && leases.beat(node)) {
             renewed = begun;
-            tellIfChanged(able);
+            advertiseIfChanged(capabilities);
         } else {
-            node = leases.join(name, settings.leaseLength(), able);
+            node = leases.join(name, settings.leaseLength(), capabilities);
             reused = -1;
-            told = able;
+            advertised = capabilities;
             renewed = begun;
             joined.run();
         }
@@ -77,10 +77,10 @@ public final class Membership implements Worker {
         return Collections.min(List.of(backoff, settings.heartbeatInterval()));
     }
 
-    private void tellIfChanged(Set<String> able) {
-        if (!able.equals(told)) {
-            leases.knows(node, able);
-            told = able;
+    private void advertiseIfChanged(Set<String> capabilities) {
+        if (!capabilities.equals(advertised)) {
+            leases.knows(node, capabilities);
+            advertised = capabilities;
             joined.run();
         }
     }

@@ -38,8 +38,8 @@ public final class NodeCapabilities {
     private final ChildRegistry<?> childRegistry;
     private final Set<String> functions;
     private final Queues queues;
-    private final Set<String> givenUp = ConcurrentHashMap.newKeySet();
-    private volatile Set<String> unable = Set.of();
+    private final Set<String> withUnknownEvents = ConcurrentHashMap.newKeySet();
+    private volatile Set<String> withUnknownFilters = Set.of();
     private volatile Set<String> replaced = Set.of();
 
     /**
@@ -56,15 +56,15 @@ public final class NodeCapabilities {
     /** Returns the capabilities to advertise. */
     public Set<String> names() {
         Set<String> names = new TreeSet<>(childRegistry.names());
-        names.removeAll(unable);
-        names.removeAll(givenUp);
+        names.removeAll(withUnknownFilters);
+        names.removeAll(withUnknownEvents);
         names.removeAll(replaced);
         childRegistry.all().stream()
                 .filter(child -> ProjectionCapabilities.generations(child) != null && names.contains(child.name()))
-                .forEach(child -> names.add(toFill(child.name(), 1)));
+                .forEach(child -> names.add(generationCapability(child.name(), 1)));
         queues().stream()
                 .filter(queue -> !replaced.contains(queue))
-                .forEach(queue -> functions.forEach(function -> names.add(ability(queue, function))));
+                .forEach(queue -> functions.forEach(function -> names.add(filterCapability(queue, function))));
         return Set.copyOf(names);
     }
 
@@ -72,50 +72,52 @@ public final class NodeCapabilities {
      * Returns the capability needed to write a generation. MUST NOT be the bare name for a later generation: a process
      * whose projection has no generations would silently write to the first.
      */
-    private static String toFill(String child, int generation) {
+    private static String generationCapability(String child, int generation) {
         return generation == 0 ? child : child + "@";
     }
 
     /** A queue or stream has no generations, even if an earlier child of the same name had some. */
-    private static String toFill(Attachment child) {
+    private static String generationCapability(Attachment child) {
         Kind kind = Kind.valueOf(child.kind());
-        return toFill(child.declared(), kind == Kind.QUEUE || kind == Kind.STREAM ? 0 : child.generation());
+        return generationCapability(
+                child.declared(), kind == Kind.QUEUE || kind == Kind.STREAM ? 0 : child.generation());
     }
 
     /**
      * Returns the capabilities needed to run an attachment. A backfill also needs the filters on the delivery path.
      */
-    static Set<String> toRun(Attachment child, Layout layout) {
-        Set<String> needs = new TreeSet<>(Set.of(toFill(child)));
+    static Set<String> requiredToRun(Attachment child, Layout layout) {
+        Set<String> needs = new TreeSet<>(Set.of(generationCapability(child)));
         if (layout.filling(child).isPresent()) {
-            above(child, layout).forEach(parent -> needs.add(parent.child()));
+            upstream(child, layout).forEach(parent -> needs.add(parent.child()));
         }
         return needs;
     }
 
-    private static Stream<Attachment> above(Attachment child, Layout layout) {
+    private static Stream<Attachment> upstream(Attachment child, Layout layout) {
         return layout.stream(child.stream()).flatMap(layout::feeding).stream()
-                .flatMap(parent -> Stream.concat(Stream.of(parent), above(parent, layout)));
+                .flatMap(parent -> Stream.concat(Stream.of(parent), upstream(parent, layout)));
     }
 
     /**
      * Returns the capabilities needed to coordinate a rebuild. The last state needs only the child as it is now: after
      * a rollback no node may support generations, and the unfinished rebuild would block all later ones.
      */
-    static Set<String> toLead(Rebuilding rebuild, Layout layout) {
+    static Set<String> requiredToCoordinate(Rebuilding rebuild, Layout layout) {
         if (rebuild.state() != Rebuild.State.DROPPING) {
-            return Set.of(toFill(rebuild.child(), rebuild.generation()));
+            return Set.of(generationCapability(rebuild.child(), rebuild.generation()));
         }
-        return Set.of(
-                layout.attachment(rebuild.child()).map(NodeCapabilities::toFill).orElse(rebuild.child()));
+        return Set.of(layout.attachment(rebuild.child())
+                .map(NodeCapabilities::generationCapability)
+                .orElse(rebuild.child()));
     }
 
     /**
      * Returns the capabilities preferred for coordinating a rebuild: only a node that supports generations can drop
      * one.
      */
-    static Set<String> toLeadWell(Rebuilding rebuild) {
-        return rebuild.state() == Rebuild.State.DROPPING ? Set.of(toFill(rebuild.child(), 1)) : Set.of();
+    static Set<String> preferredToCoordinate(Rebuilding rebuild) {
+        return rebuild.state() == Rebuild.State.DROPPING ? Set.of(generationCapability(rebuild.child(), 1)) : Set.of();
     }
 
     private Set<String> queues() {
@@ -126,7 +128,7 @@ public final class NodeCapabilities {
     }
 
     /** Cannot collide with a child's name, which contains no parenthesis. */
-    private static String ability(String queue, String function) {
+    private static String filterCapability(String queue, String function) {
         return queue + "(" + function + ")";
     }
 
@@ -141,18 +143,18 @@ public final class NodeCapabilities {
         Set<String> used = instances.stream()
                 .map(InstanceSpec::function)
                 .filter(Objects::nonNull)
-                .map(function -> ability(queue, function))
+                .map(function -> filterCapability(queue, function))
                 .collect(Collectors.toCollection(TreeSet::new));
         if (used.isEmpty()) {
             return;
         }
-        List<Set<String>> able = new ArrayList<>();
-        leases.survey().nodes().forEach(node -> able.add(node.children()));
-        if (running || able.isEmpty()) {
-            able.add(names());
+        List<Set<String>> nodeCapabilities = new ArrayList<>();
+        leases.survey().nodes().forEach(node -> nodeCapabilities.add(node.children()));
+        if (running || nodeCapabilities.isEmpty()) {
+            nodeCapabilities.add(names());
         }
-        if (able.stream().noneMatch(one -> one.containsAll(used))) {
-            Set<String> known = able.stream()
+        if (nodeCapabilities.stream().noneMatch(one -> one.containsAll(used))) {
+            Set<String> known = nodeCapabilities.stream()
                     .flatMap(Set::stream)
                     .filter(one -> one.startsWith(queue + "("))
                     .collect(Collectors.toCollection(TreeSet::new));
@@ -168,7 +170,7 @@ public final class NodeCapabilities {
      * Leaves a child to other processes for good, since this process's code cannot change. Returns true the first time.
      */
     public boolean giveUp(String child, String why) {
-        boolean isNew = givenUp.add(child);
+        boolean isNew = withUnknownEvents.add(child);
         if (isNew) {
             LOG.warn(
                     "child={} is left to other processes: its projection here does not know an event ({}); start a process whose"
@@ -192,22 +194,22 @@ public final class NodeCapabilities {
     }
 
     /** Returns whether a queue is blocked by an unregistered function, which a change to an instance may resolve. */
-    public boolean lacksAny() {
-        return !unable.isEmpty();
+    public boolean hasUnknownFilters() {
+        return !withUnknownFilters.isEmpty();
     }
 
     /** Queries which filter functions are in use. Returns whether this process's capabilities changed. */
-    public boolean look() {
+    public boolean refresh() {
         Set<String> declared = queues();
         if (declared.isEmpty()) {
             return false;
         }
-        Set<String> before = unable;
+        Set<String> before = withUnknownFilters;
         Set<String> now = new TreeSet<>();
         for (Map.Entry<String, Set<String>> used : queues.functions().entrySet()) {
-            Set<String> strange = new TreeSet<>(used.getValue());
-            strange.removeAll(functions);
-            if (declared.contains(used.getKey()) && !strange.isEmpty()) {
+            Set<String> unregistered = new TreeSet<>(used.getValue());
+            unregistered.removeAll(functions);
+            if (declared.contains(used.getKey()) && !unregistered.isEmpty()) {
                 now.add(used.getKey());
                 if (!before.contains(used.getKey())) {
                     LOG.warn(
@@ -215,11 +217,11 @@ public final class NodeCapabilities {
                                     + " registered here; register them with instanceFilter(..), or change or remove those"
                                     + " instances",
                             used.getKey(),
-                            strange);
+                            unregistered);
                 }
             }
         }
-        unable = Set.copyOf(now);
+        withUnknownFilters = Set.copyOf(now);
         return !now.equals(before);
     }
 }

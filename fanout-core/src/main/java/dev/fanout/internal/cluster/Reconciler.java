@@ -49,7 +49,7 @@ public final class Reconciler implements Worker, LeaseGuard {
     /** Supplies the resources that this node could run, and their workers. */
     public interface Jobs {
 
-        /** Returns the jobs by resource, as of the last call of {@link #saw}. */
+        /** Returns the jobs by resource, as of the last call of {@link #onSurvey}. */
         Map<String, Job> all();
 
         /** Creates the worker for a newly taken lease, and returns its runner without starting it. */
@@ -63,7 +63,7 @@ public final class Reconciler implements Worker, LeaseGuard {
          *
          * @param alive the live nodes, including this one
          */
-        void saw(Survey survey, List<Node> alive);
+        void onSurvey(Survey survey, List<Node> alive);
 
         /** Runs housekeeping. Called every 30th pass. */
         void sweep();
@@ -84,13 +84,13 @@ public final class Reconciler implements Worker, LeaseGuard {
         }
 
         /** Returns the nodes that are eligible for this job. */
-        List<Long> among(List<Node> nodes) {
-            List<Node> able = able(nodes, needs);
-            List<Node> better = able(able, prefers);
+        List<Long> eligibleNodes(List<Node> nodes) {
+            List<Node> able = capable(nodes, needs);
+            List<Node> better = capable(able, prefers);
             return (better.isEmpty() ? able : better).stream().map(Node::no).toList();
         }
 
-        private static List<Node> able(List<Node> nodes, Set<String> to) {
+        private static List<Node> capable(List<Node> nodes, Set<String> to) {
             return nodes.stream().filter(one -> one.children().containsAll(to)).toList();
         }
     }
@@ -106,12 +106,12 @@ public final class Reconciler implements Worker, LeaseGuard {
     private final OutageTracker outageTracker;
     private final Runnable passSoon;
     private final FailureDetector failureDetector = new FailureDetector();
-    private final Map<String, Running> running = new ConcurrentHashMap<>();
+    private final Map<String, RunningJob> running = new ConcurrentHashMap<>();
     private int passes;
     /** The number of leases lost without an outage to explain it, and not yet logged. */
     private int lost;
 
-    private static final class Running {
+    private static final class RunningJob {
         private final Lease lease;
         private final Job job;
         private final WorkerRunner workerRunner;
@@ -126,7 +126,7 @@ public final class Reconciler implements Worker, LeaseGuard {
         /** The number of ended outages when the lease was last seen to be held. */
         private long outagesOver;
 
-        Running(Lease lease, Job job, WorkerRunner workerRunner, long outagesOver) {
+        RunningJob(Lease lease, Job job, WorkerRunner workerRunner, long outagesOver) {
             this.lease = lease;
             this.job = job;
             this.workerRunner = workerRunner;
@@ -165,13 +165,13 @@ public final class Reconciler implements Worker, LeaseGuard {
 
     @Override
     public boolean holds(Lease lease) {
-        Running mine = running.get(lease.resource());
+        RunningJob mine = running.get(lease.resource());
         return mine != null && mine.lease.equals(lease) && !mine.lost && !mine.over && membership.isSafe(lease.node());
     }
 
     @Override
     public void lost(Lease lease) {
-        Running mine = running.get(lease.resource());
+        RunningJob mine = running.get(lease.resource());
         if (mine != null && mine.lease.equals(lease)) {
             mine.lost = true;
         }
@@ -197,7 +197,7 @@ public final class Reconciler implements Worker, LeaseGuard {
         return stopEach(running.values().stream().filter(one -> !one.job.needs().isEmpty()));
     }
 
-    private static CompletableFuture<Void> stopEach(Stream<Running> some) {
+    private static CompletableFuture<Void> stopEach(Stream<RunningJob> some) {
         return CompletableFuture.allOf(some.map(one -> one.workerRunner.stop()).toArray(CompletableFuture[]::new));
     }
 
@@ -208,30 +208,30 @@ public final class Reconciler implements Worker, LeaseGuard {
 
     /** Releases every lease whose worker has ended, so that other nodes need not wait. Called at shutdown. */
     public void releaseAll() {
-        for (Running one : List.copyOf(running.values())) {
+        for (RunningJob one : List.copyOf(running.values())) {
             if (one.workerRunner.stop().isDone()) {
                 finish(one);
             }
         }
-        tellLost();
+        logLostLeases();
     }
 
     private void pass(long node) {
         int lostBefore = lost;
         // MUST be read before the survey: a slow survey proves nothing about the time after it was sent.
-        long asked = platform.nanoTime();
+        long surveyStart = platform.nanoTime();
         running.values().forEach(one -> one.lostBefore = one.lost);
         Survey survey = leases.survey();
         survey.nodes().forEach(membership::check);
-        failureDetector.saw(survey.nodes(), platform.nanoTime());
+        failureDetector.update(survey.nodes(), platform.nanoTime());
         List<Node> alive = survey.nodes().stream()
-                .filter(one -> failureDetector.isAlive(one.no(), asked))
+                .filter(one -> failureDetector.isAlive(one.no(), surveyStart))
                 .toList();
-        jobs.saw(survey, alive);
+        jobs.onSurvey(survey, alive);
         Map<String, Held> held = survey.leases().stream().collect(Collectors.toMap(Held::resource, h -> h));
         Map<String, Job> jobs = this.jobs.all();
         Set<String> desired = desired(jobs, alive, node);
-        for (Running one : List.copyOf(running.values())) {
+        for (RunningJob one : List.copyOf(running.values())) {
             reconcile(one, held.get(one.lease.resource()), jobs, desired);
         }
         // A worker that began now would deliver under the gate versions of the incarnation that is over.
@@ -240,16 +240,16 @@ public final class Reconciler implements Worker, LeaseGuard {
             Job job = jobs.get(resource);
             // A node that may be considered dead would lose the lease in the next pass, and retake it in a loop.
             if (job != null && current && !running.containsKey(resource) && membership.isSafe(node)) {
-                takeIfFree(resource, job, held.get(resource), node, asked);
+                takeIfFree(resource, job, held.get(resource), node, surveyStart);
             }
         }
-        releaseStrays(held.values(), desired, node);
-        failureDetector.longDead(asked).forEach(leases::remove);
+        releaseOrphans(held.values(), desired, node);
+        failureDetector.longDead(surveyStart).forEach(leases::remove);
         if (++passes % PASSES_PER_SWEEP == 0) {
             this.jobs.sweep();
         }
         if (lost == lostBefore) {
-            tellLost();
+            logLostLeases();
         }
     }
 
@@ -257,7 +257,7 @@ public final class Reconciler implements Worker, LeaseGuard {
      * Logs all losses at once, after a pass that found no more: a long pause loses every lease, but the workers end one
      * by one.
      */
-    private void tellLost() {
+    private void logLostLeases() {
         if (lost > 0) {
             LOG.warn("leases lost={}: this node could not renew them in time, or other nodes took them", lost);
             lost = 0;
@@ -267,14 +267,14 @@ public final class Reconciler implements Worker, LeaseGuard {
     private static Set<String> desired(Map<String, Job> jobs, List<Node> alive, long node) {
         Set<String> desired = new TreeSet<>();
         jobs.forEach((resource, job) -> {
-            if (Placement.owner(resource, job.among(alive)).equals(OptionalLong.of(node))) {
+            if (Placement.owner(resource, job.eligibleNodes(alive)).equals(OptionalLong.of(node))) {
                 desired.add(resource);
             }
         });
         return desired;
     }
 
-    private void reconcile(Running one, @Nullable Held held, Map<String, Job> jobs, Set<String> desired) {
+    private void reconcile(RunningJob one, @Nullable Held held, Map<String, Job> jobs, Set<String> desired) {
         Job now = jobs.get(one.lease.resource());
         boolean over = now == null || !now.of().equals(one.job.of());
         // A reattachment or a generation switch fences the worker before a survey shows why.
@@ -287,7 +287,7 @@ public final class Reconciler implements Worker, LeaseGuard {
         } else if (taken || !membership.isSafe(one.lease.node())) {
             one.lost = true;
         } else if (!one.lost) {
-            one.outagesOver = outageTracker.over();
+            one.outagesOver = outageTracker.endedOutages();
         }
         if (one.over || one.lost || !desired.contains(one.lease.resource())) {
             stop(one);
@@ -297,7 +297,7 @@ public final class Reconciler implements Worker, LeaseGuard {
         }
     }
 
-    private void stop(Running one) {
+    private void stop(RunningJob one) {
         if (one.ending == null) {
             one.ending = one.workerRunner.stop().thenRun(passSoon);
         }
@@ -307,7 +307,7 @@ public final class Reconciler implements Worker, LeaseGuard {
      * Releases a lease. MUST follow the worker's last step, or the resource would have two owners. If the release
      * fails, the entry stays in {@code running} and a later pass retries.
      */
-    private void finish(Running one) {
+    private void finish(RunningJob one) {
         try {
             one.workerRunner.finish();
         } catch (StoreUnavailableException down) {
@@ -341,7 +341,7 @@ public final class Reconciler implements Worker, LeaseGuard {
      * Releases leases whose acquisition succeeded without a response and that are now placed elsewhere. No other node
      * could take them.
      */
-    private void releaseStrays(Collection<Held> all, Set<String> desired, long node) {
+    private void releaseOrphans(Collection<Held> all, Set<String> desired, long node) {
         for (Held held : all) {
             boolean mine = held.node().equals(OptionalLong.of(node));
             if (mine && !running.containsKey(held.resource()) && !desired.contains(held.resource())) {
@@ -362,7 +362,7 @@ public final class Reconciler implements Worker, LeaseGuard {
 
     private void begin(Lease lease, Job job) {
         WorkerRunner workerRunner = jobs.begin(lease);
-        running.put(lease.resource(), new Running(lease, job, workerRunner, outageTracker.over()));
+        running.put(lease.resource(), new RunningJob(lease, job, workerRunner, outageTracker.endedOutages()));
         listener.leaseTaken(lease.resource(), lease.token());
         workerRunner.signal();
     }

@@ -32,7 +32,7 @@ public final class RestoreDetector {
     }
 
     /** Begins the next incarnation if the surveyed one is over, and reports a new incarnation once. */
-    public void saw(Incarnation incarnation) {
+    public void onSurvey(Incarnation incarnation) {
         if (incarnation.over()) {
             attachments.restored("another timeline, cluster, database or schema", false);
             known = Math.max(known, incarnation.no());

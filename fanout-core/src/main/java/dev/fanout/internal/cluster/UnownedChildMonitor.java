@@ -21,26 +21,26 @@ public final class UnownedChildMonitor {
 
     private static final SafeLogger LOG = SafeLogger.of(UnownedChildMonitor.class);
 
-    private final long patience;
+    private final long gracePeriod;
     private final FanoutListener listener;
     private final Map<String, Long> since = new HashMap<>();
-    private final Set<String> told = new HashSet<>();
+    private final Set<String> reported = new HashSet<>();
 
-    public UnownedChildMonitor(Duration patience, FanoutListener listener) {
-        this.patience = patience.toNanos();
+    public UnownedChildMonitor(Duration gracePeriod, FanoutListener listener) {
+        this.gracePeriod = gracePeriod.toNanos();
         this.listener = listener;
     }
 
     public void compare(Layout layout, List<Node> alive, long now) {
         Set<String> unowned = layout.attachments().stream()
-                .filter(child -> !child.paused() && isUnowned(NodeCapabilities.toRun(child, layout), alive))
+                .filter(child -> !child.paused() && isUnowned(NodeCapabilities.requiredToRun(child, layout), alive))
                 .map(Layout.Attachment::declared)
                 .collect(Collectors.toSet());
         since.keySet().retainAll(unowned);
-        told.retainAll(unowned);
+        reported.retainAll(unowned);
         for (String child : unowned) {
             since.putIfAbsent(child, now);
-            if (now - since.getOrDefault(child, now) >= patience && told.add(child)) {
+            if (now - since.getOrDefault(child, now) >= gracePeriod && reported.add(child)) {
                 LOG.warn(
                         "child={} is attached, and no live node can run it: start a process that declares it and knows its events,"
                                 + " for a queue with the functions that its instances filter by, after a rebuild beside with a"

@@ -15,7 +15,7 @@ final class BacklogPager {
     private final int size;
 
     private volatile long after;
-    private volatile boolean filled;
+    private volatile boolean enqueued;
 
     BacklogPager(String queue, Claims claims, int size) {
         this.queue = queue;
@@ -24,26 +24,26 @@ final class BacklogPager {
     }
 
     /** Records that items were enqueued. */
-    void filled() {
-        filled = true;
+    void enqueued() {
+        enqueued = true;
     }
 
     /** Returns whether a cycle is in progress, or items were enqueued since the last one began. */
     boolean hasMore() {
-        return filled || after > 0;
+        return enqueued || after > 0;
     }
 
     List<Line> next() {
         long from = after;
         if (from == 0) {
-            filled = false;
+            enqueued = false;
         }
         try {
             List<Line> found = claims.lines(queue, from, size);
             after = found.size() < size ? 0 : found.get(size - 1).no();
             return found;
         } catch (RuntimeException unread) {
-            filled = true;
+            enqueued = true;
             throw unread;
         }
     }

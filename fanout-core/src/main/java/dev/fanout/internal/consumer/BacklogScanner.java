@@ -18,60 +18,60 @@ final class BacklogScanner {
     private static final int PAGE = 1_000;
 
     /** After a scan triggered by an enqueue, the next waits this multiple of its duration. */
-    private static final int REST = 4;
+    private static final int PAUSE_FACTOR = 4;
 
     private final ClaimScheduler claimScheduler;
     private final Platform platform;
-    private final BacklogPager forAll;
-    private final BacklogPager forFilled;
+    private final BacklogPager pollPager;
+    private final BacklogPager enqueuePager;
 
-    private volatile long searchedAt;
-    private volatile long restsUntil;
+    private volatile long scannedAt;
+    private volatile long pausedUntil;
 
     BacklogScanner(String queue, Claims claims, ClaimScheduler claimScheduler, Platform platform) {
-        this.forAll = new BacklogPager(queue, claims, PAGE);
-        this.forFilled = new BacklogPager(queue, claims, PAGE);
+        this.pollPager = new BacklogPager(queue, claims, PAGE);
+        this.enqueuePager = new BacklogPager(queue, claims, PAGE);
         this.claimScheduler = claimScheduler;
         this.platform = platform;
-        this.searchedAt = platform.nanoTime();
-        this.restsUntil = searchedAt;
+        this.scannedAt = platform.nanoTime();
+        this.pausedUntil = scannedAt;
     }
 
     /** Scans if the poll interval has passed or items were enqueued. Returns true in the first case. */
-    boolean ifDue(Duration poll) {
-        boolean overdue = platform.nanoTime() - searchedAt >= poll.toNanos();
+    boolean scanIfDue(Duration poll) {
+        boolean overdue = platform.nanoTime() - scannedAt >= poll.toNanos();
         if (overdue) {
-            now();
+            scan();
         } else {
-            ifFilled();
+            scanIfEnqueued();
         }
         return overdue;
     }
 
-    void now() {
-        boolean isMidway = forAll.hasMore();
-        List<Line> found = forAll.next();
-        claimScheduler.found(found.isEmpty() && isMidway ? forAll.next() : found);
-        searchedAt = platform.nanoTime();
+    void scan() {
+        boolean isMidway = pollPager.hasMore();
+        List<Line> found = pollPager.next();
+        claimScheduler.found(found.isEmpty() && isMidway ? pollPager.next() : found);
+        scannedAt = platform.nanoTime();
     }
 
     /** Records that items were enqueued. */
-    void filled() {
-        forFilled.filled();
+    void enqueued() {
+        enqueuePager.enqueued();
     }
 
     /** Scans if items were enqueued and the pause after the last scan is over. */
-    private void ifFilled() {
+    private void scanIfEnqueued() {
         if (dueIn() == 0) {
             long begun = platform.nanoTime();
-            claimScheduler.filled(forFilled.next());
+            claimScheduler.enqueued(enqueuePager.next());
             long done = platform.nanoTime();
-            restsUntil = done + REST * (done - begun);
+            pausedUntil = done + PAUSE_FACTOR * (done - begun);
         }
     }
 
-    /** Returns the nanoseconds until {@link #ifFilled()} scans; {@link Long#MAX_VALUE} if nothing was enqueued. */
+    /** Returns the nanoseconds until {@link #scanIfEnqueued()} scans; {@link Long#MAX_VALUE} if nothing was enqueued. */
     long dueIn() {
-        return forFilled.hasMore() ? Math.max(0, restsUntil - platform.nanoTime()) : Long.MAX_VALUE;
+        return enqueuePager.hasMore() ? Math.max(0, pausedUntil - platform.nanoTime()) : Long.MAX_VALUE;
     }
 }

@@ -26,43 +26,44 @@ import java.util.function.Predicate;
 final class ClaimScheduler {
 
     /** The claim modes, in the order in which they are tried. */
-    enum Look {
+    enum ClaimMode {
         /** One more bulk claim for instances that are due for a single claim. */
-        ONCE_MORE,
+        BULK_RETRY,
         /** A separate claim for each instance. */
-        ODD,
-        PLAIN
+        SINGLE,
+        BULK
     }
 
     /** How many instances one call claims from singly, with several statements each. */
-    static final int ODD = 16;
+    static final int SINGLE = 16;
 
     /** The most instances per call. Takes a few milliseconds if all are empty. */
-    private static final int MANY = 1_000;
+    private static final int MAX_PER_CALL = 1_000;
 
-    private final Deque<Line> plain = new ArrayDeque<>();
-    private final Deque<Line> odd = new ArrayDeque<>();
+    private final Deque<Line> bulk = new ArrayDeque<>();
+    private final Deque<Line> single = new ArrayDeque<>();
     private final Set<Long> listed = new HashSet<>();
-    private final Map<Long, Integer> inHand = new HashMap<>();
+    private final Map<Long, Integer> inFlight = new HashMap<>();
     /** The instances recently scanned or settled, which are the candidates for out-of-turn claims. */
-    private final Map<Long, Line> lately = new LinkedHashMap<>();
+    private final Map<Long, Line> recent = new LinkedHashMap<>();
 
-    private int perLine = 1;
+    private int itemsPerInstance = 1;
 
     /** Removes and returns the next instances for a mode, as many as are likely to yield that many items. */
-    synchronized List<Line> next(Look how, int items) {
-        return how == Look.PLAIN ? take(plain, items / perLine + 1) : take(odd, ODD);
+    synchronized List<Line> next(ClaimMode mode, int items) {
+        return mode == ClaimMode.BULK ? take(bulk, items / itemsPerInstance + 1) : take(single, SINGLE);
     }
 
     /** Removes and returns as many instances as one call can check. */
-    synchronized List<Line> many(Look how) {
-        return take(how == Look.PLAIN ? plain : odd, MANY);
+    synchronized List<Line> nextPage(ClaimMode mode) {
+        return take(mode == ClaimMode.BULK ? bulk : single, MAX_PER_CALL);
     }
 
     /** Returns the matching candidates for an out-of-turn claim. They keep their regular turns. */
     synchronized List<Line> outOfTurn(Predicate<Line> wanted) {
-        List<Line> others = lately.values().stream().filter(wanted).limit(MANY).toList();
-        lately.clear();
+        List<Line> others =
+                recent.values().stream().filter(wanted).limit(MAX_PER_CALL).toList();
+        recent.clear();
         return others;
     }
 
@@ -77,26 +78,26 @@ final class ClaimScheduler {
     }
 
     /** Records the result of a claim on the given instances. */
-    synchronized void claimed(List<Line> lines, List<Claim> claims, boolean enough, Look how) {
+    synchronized void claimed(List<Line> lines, List<Claim> claims, boolean enough, ClaimMode mode) {
         Map<Long, Integer> counts = new HashMap<>();
         claims.forEach(claim -> counts.merge(claim.line(), 1, Integer::sum));
-        boolean looked = !enough;
+        boolean visited = !enough;
         for (int i = lines.size() - 1; i >= 0; i--) {
             Line line = lines.get(i);
             Integer count = counts.get(line.no());
             if (count != null) {
-                looked = true;
-                inHand.merge(line.no(), count, Integer::sum);
-            } else if (!looked || how == Look.ONCE_MORE) {
-                add(line, how == Look.PLAIN ? plain : odd, true);
-                lately.put(line.no(), line);
-            } else if (how == Look.PLAIN) {
-                add(line, odd, false);
+                visited = true;
+                inFlight.merge(line.no(), count, Integer::sum);
+            } else if (!visited || mode == ClaimMode.BULK_RETRY) {
+                add(line, mode == ClaimMode.BULK ? bulk : single, true);
+                recent.put(line.no(), line);
+            } else if (mode == ClaimMode.BULK) {
+                add(line, single, false);
             }
         }
-        if (how == Look.PLAIN) {
+        if (mode == ClaimMode.BULK) {
             // After an empty claim, the next one covers many instances at once.
-            perLine = counts.isEmpty() ? 1 : Math.max(1, claims.size() / counts.size());
+            itemsPerInstance = counts.isEmpty() ? 1 : Math.max(1, claims.size() / counts.size());
         }
     }
 
@@ -113,11 +114,11 @@ final class ClaimScheduler {
 
     /** Drops all instances. The next scan finds those that have items. */
     synchronized void clear() {
-        plain.clear();
-        odd.clear();
+        bulk.clear();
+        single.clear();
         listed.clear();
-        inHand.clear();
-        lately.clear();
+        inFlight.clear();
+        recent.clear();
     }
 
     /**
@@ -125,29 +126,29 @@ final class ClaimScheduler {
      * available.
      */
     synchronized void found(List<Line> lines) {
-        lines.forEach(line -> add(line, inHand.containsKey(line.no()) ? odd : plain, false));
+        lines.forEach(line -> add(line, inFlight.containsKey(line.no()) ? single : bulk, false));
         seen(lines);
     }
 
     /**
      * Like {@link #found}, for frequent scans: an instance with items in flight waits until one of them is settled.
      */
-    synchronized void filled(List<Line> lines) {
-        lines.stream().filter(line -> !inHand.containsKey(line.no())).forEach(line -> add(line, plain, false));
+    synchronized void enqueued(List<Line> lines) {
+        lines.stream().filter(line -> !inFlight.containsKey(line.no())).forEach(line -> add(line, bulk, false));
         seen(lines);
     }
 
     private void seen(List<Line> lines) {
-        lately.clear();
-        lines.forEach(line -> lately.put(line.no(), line));
+        recent.clear();
+        lines.forEach(line -> recent.put(line.no(), line));
     }
 
     /** Records that an item is settled. Returns whether its instance has no more items in flight. */
     synchronized boolean settled(Line line) {
-        Integer left = inHand.computeIfPresent(line.no(), (no, count) -> count > 1 ? count - 1 : null);
+        Integer left = inFlight.computeIfPresent(line.no(), (no, count) -> count > 1 ? count - 1 : null);
         // Even if other items are in flight: they may take long, or their caller may never settle them.
-        add(line, plain, false);
-        lately.put(line.no(), line);
+        add(line, bulk, false);
+        recent.put(line.no(), line);
         return left == null;
     }
 }

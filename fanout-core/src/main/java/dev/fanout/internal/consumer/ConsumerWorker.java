@@ -30,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
 final class ConsumerWorker implements Worker {
 
     /** Larger claims are no cheaper per item. */
-    private static final int MOST = 1_000;
+    private static final int MAX_CLAIM = 1_000;
 
     /** The target time for handling one claim, during which other consumers cannot take its items. */
     private static final Duration SHORT = Duration.ofMillis(200);
@@ -46,14 +46,14 @@ final class ConsumerWorker implements Worker {
     private final UntriedItemProbe untriedItemProbe;
     private final StarvationReporter starvation;
     private final Duration poll;
-    private final Backoff idle;
-    private final Backoff trouble;
+    private final Backoff idleBackoff;
+    private final Backoff failureBackoff;
     private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
     private final List<Handled> unsettled = new ArrayList<>();
     private final ItemLeases itemLeases;
 
     private volatile boolean stopping;
-    private int reach;
+    private int claimSize;
     private long claimedAt;
     private boolean gotAll;
     private int emptyClaims;
@@ -81,9 +81,9 @@ final class ConsumerWorker implements Worker {
                 new UntriedItemProbe(itemClaimer, spec, failureClassifier, settings, platform, this::postpone);
         this.starvation = starvation;
         this.poll = settings.pollInterval();
-        this.idle = new Backoff(platform, Duration.ofMillis(10), poll);
-        this.trouble = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
-        this.reach = spec.concurrency();
+        this.idleBackoff = new Backoff(platform, Duration.ofMillis(10), poll);
+        this.failureBackoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
+        this.claimSize = spec.concurrency();
         this.pausedUntil = platform.nanoTime();
     }
 
@@ -102,7 +102,7 @@ final class ConsumerWorker implements Worker {
     @Override
     public NextStep step() {
         if (stopping || itemDispatcher.stallsIn() <= 0) {
-            itemDispatcher.giveBack();
+            itemDispatcher.releaseWaiting();
         }
         unsettled.addAll(itemDispatcher.handled());
         boolean reached = !unsettled.isEmpty();
@@ -110,7 +110,7 @@ final class ConsumerWorker implements Worker {
         if (stopping) {
             starvation.ended();
         }
-        starvation.update(() -> itemClaimer.hasItems(failureClassifier.undecidedLines()));
+        starvation.update(() -> itemClaimer.hasItems(failureClassifier.undecidedInstances()));
         if (stopping) {
             if (itemLeases.isEmpty()) {
                 stopped.complete(true);
@@ -119,11 +119,12 @@ final class ConsumerWorker implements Worker {
         }
         long pause = pausedUntil - platform.nanoTime();
         if (pause > 0) {
-            return new NextStep(claimSpared().orSooner(within(pause)).nanos(), !reached);
+            return new NextStep(claimUnaffected().orSooner(within(pause)).nanos(), !reached);
         }
-        boolean claims = itemDispatcher.room(reach) > 0;
+        boolean claims = itemDispatcher.capacity(claimSize) > 0;
         NextStep next = claims ? claim() : within(Long.MAX_VALUE);
-        NextStep beside = itemDispatcher.crowdAlone().map(this::claimBeside).orElse(NextStep.ON_SIGNAL);
+        NextStep beside =
+                itemDispatcher.onlyNoisyTenant().map(this::claimForOtherTenants).orElse(NextStep.ON_SIGNAL);
         // A step that may not have reached the store must not end an outage.
         return new NextStep(next.orSooner(beside).nanos(), !reached && !claims);
     }
@@ -131,13 +132,13 @@ final class ConsumerWorker implements Worker {
     /**
      * Claims during backoff: an apparent outage may affect only one instance or tenant, and must not delay the others.
      */
-    private NextStep claimSpared() {
+    private NextStep claimUnaffected() {
         if (itemDispatcher.isFull()) {
             return within(poll.toNanos());
         }
         long now = platform.nanoTime();
         List<Item> items = spec.instance() == null
-                ? itemClaimer.claimOutOfTurn(failureClassifier::isSpared, 1, spec.lease())
+                ? itemClaimer.claimOutOfTurn(failureClassifier::mayBeUnaffected, 1, spec.lease())
                 : List.of();
         if (items.isEmpty()) {
             items = untriedItemProbe.claim();
@@ -145,7 +146,7 @@ final class ConsumerWorker implements Worker {
         items.forEach(item -> failureClassifier.tried(((ClaimedItem) item).line()));
         itemLeases.leased(items, now);
         itemDispatcher.take(items, null);
-        long search = spec.instance() == null ? itemClaimer.searchesIn() : Long.MAX_VALUE;
+        long search = spec.instance() == null ? itemClaimer.nextScanIn() : Long.MAX_VALUE;
         return within(Math.min(poll.toNanos(), Math.min(search, untriedItemProbe.dueIn())));
     }
 
@@ -154,7 +155,7 @@ final class ConsumerWorker implements Worker {
         long now = platform.nanoTime();
         failureClassifier.postponed(item);
         itemLeases.leased(List.of(item), now);
-        unsettled.add(new Handled(item, Outcome.retry(trouble.pause(item.attempt())), now));
+        unsettled.add(new Handled(item, Outcome.retry(failureBackoff.delay(item.attempt())), now));
         settle();
     }
 
@@ -162,16 +163,16 @@ final class ConsumerWorker implements Worker {
      * Claims for other tenants while a noisy tenant's items are in flight, which may take a second. Stops after that
      * second, so that the noisy tenant is not starved either.
      */
-    private NextStep claimBeside(String crowd) {
+    private NextStep claimForOtherTenants(String noisyTenant) {
         long now = platform.nanoTime();
         if (now - claimedAt > LONG.toNanos()) {
             return NextStep.ON_SIGNAL;
         }
-        List<Item> items =
-                itemClaimer.claimOutOfTurn(line -> !line.tenant().equals(crowd), spec.concurrency(), spec.lease());
+        List<Item> items = itemClaimer.claimOutOfTurn(
+                line -> !line.tenant().equals(noisyTenant), spec.concurrency(), spec.lease());
         itemLeases.leased(items, now);
-        itemDispatcher.take(items, crowd);
-        return within(itemClaimer.searchesIn());
+        itemDispatcher.take(items, noisyTenant);
+        return within(itemClaimer.nextScanIn());
     }
 
     private NextStep claim() {
@@ -183,21 +184,21 @@ final class ConsumerWorker implements Worker {
             itemDispatcher.take(untried, null);
             return NextStep.NOW;
         }
-        adjust(now - claimedAt);
-        int most = Math.max(1, itemDispatcher.room(reach));
+        adjustClaimSize(now - claimedAt);
+        int most = Math.max(1, itemDispatcher.capacity(claimSize));
         List<Item> items = spec.instance() == null || spec.tenant() == null
                 ? itemClaimer.claim(most, spec.lease())
                 : itemClaimer.claim(spec.tenant(), spec.instance(), most, spec.lease());
         claimedAt = now;
-        gotAll = items.size() >= reach;
+        gotAll = items.size() >= claimSize;
         if (items.isEmpty()) {
-            reach = spec.concurrency(); // leave some of the next items to other consumers
+            claimSize = spec.concurrency(); // leave some of the next items to other consumers
             emptyClaims++;
-            return within(idle.pause(emptyClaims).toNanos());
+            return within(idleBackoff.delay(emptyClaims).toNanos());
         }
         emptyClaims = 0;
         itemLeases.leased(items, now);
-        itemDispatcher.take(items, spec.instance() == null ? itemLeases.crowd() : null);
+        itemDispatcher.take(items, spec.instance() == null ? itemLeases.noisyTenant() : null);
         // Poll, because other processes enqueue without notifying this one.
         return within(itemDispatcher.isFull() ? Long.MAX_VALUE : poll.toNanos());
     }
@@ -206,11 +207,11 @@ final class ConsumerWorker implements Worker {
      * Adapts the claim size to the handler's speed. It grows only after a full claim: a partial one says nothing about
      * speed.
      */
-    private void adjust(long sinceLast) {
+    private void adjustClaimSize(long sinceLast) {
         if (gotAll && sinceLast < SHORT.toNanos()) {
-            reach = Math.min(MOST, reach * 2);
+            claimSize = Math.min(MAX_CLAIM, claimSize * 2);
         } else if (sinceLast > LONG.toNanos()) {
-            reach = Math.max(spec.concurrency(), reach / 2);
+            claimSize = Math.max(spec.concurrency(), claimSize / 2);
         }
     }
 
@@ -234,16 +235,16 @@ final class ConsumerWorker implements Worker {
             badRounds = 0;
             settled(done);
         }
-        Map<Fate, List<ClaimedItem>> others = new LinkedHashMap<>();
-        unsettled.forEach(one ->
-                others.computeIfAbsent(fate(one), any -> new ArrayList<>()).add(one.item()));
-        others.forEach((fate, items) -> {
-            fate.become(itemClaimer, items);
+        Map<Settlement, List<ClaimedItem>> others = new LinkedHashMap<>();
+        unsettled.forEach(one -> others.computeIfAbsent(settlement(one), any -> new ArrayList<>())
+                .add(one.item()));
+        others.forEach((settlement, items) -> {
+            settlement.apply(itemClaimer, items);
             settled(items);
         });
         if (!others.isEmpty() && failureClassifier.isOutage() && platform.nanoTime() - pausedUntil >= 0) {
             badRounds++;
-            pausedUntil = platform.nanoTime() + trouble.pause(badRounds).toNanos();
+            pausedUntil = platform.nanoTime() + failureBackoff.delay(badRounds).toNanos();
         }
     }
 
@@ -255,7 +256,7 @@ final class ConsumerWorker implements Worker {
     }
 
     /** How to settle items that were not acknowledged. */
-    private record Fate(Kind kind, Duration after, String cause) {
+    private record Settlement(Kind kind, Duration after, String cause) {
 
         private enum Kind {
             LATER,
@@ -263,28 +264,29 @@ final class ConsumerWorker implements Worker {
             DEAD
         }
 
-        private void become(ItemClaimer itemClaimer, List<ClaimedItem> items) {
+        private void apply(ItemClaimer itemClaimer, List<ClaimedItem> items) {
             switch (kind) {
                 case LATER -> itemClaimer.release(items, after);
                 case FAILED -> itemClaimer.fail(items, cause);
-                case DEAD -> itemClaimer.kill(items, cause);
+                case DEAD -> itemClaimer.markDead(items, cause);
             }
         }
     }
 
-    private Fate fate(Handled one) {
+    private Settlement settlement(Handled one) {
         if (one.outcome() instanceof Outcome.Retry retry) {
-            return new Fate(Fate.Kind.LATER, retry.after(), "");
+            return new Settlement(Settlement.Kind.LATER, retry.after(), "");
         }
         if (one.outcome() instanceof Outcome.Unknown) {
-            return new Fate(Fate.Kind.LATER, trouble.pause(one.item().attempt()), "");
+            return new Settlement(
+                    Settlement.Kind.LATER, failureBackoff.delay(one.item().attempt()), "");
         }
         if (one.outcome() instanceof Outcome.Park park) {
-            return new Fate(Fate.Kind.DEAD, Duration.ZERO, park.why());
+            return new Settlement(Settlement.Kind.DEAD, Duration.ZERO, park.why());
         }
         String cause = one.outcome() instanceof Outcome.Failed failed ? Throwables.text(failed.cause()) : "";
         if (one.outcome() instanceof Outcome.Failed failed && Throwables.isUnreadable(failed.cause())) {
-            return new Fate(Fate.Kind.DEAD, Duration.ZERO, cause);
+            return new Settlement(Settlement.Kind.DEAD, Duration.ZERO, cause);
         }
         boolean counts = failureClassifier.failed(one.item(), one.outcome());
         untriedItemProbe.failed(one.item());
@@ -292,7 +294,8 @@ final class ConsumerWorker implements Worker {
             starvation.failed(cause);
         }
         return counts
-                ? new Fate(Fate.Kind.FAILED, Duration.ZERO, cause)
-                : new Fate(Fate.Kind.LATER, trouble.pause(one.item().attempt()), cause);
+                ? new Settlement(Settlement.Kind.FAILED, Duration.ZERO, cause)
+                : new Settlement(
+                        Settlement.Kind.LATER, failureBackoff.delay(one.item().attempt()), cause);
     }
 }

@@ -36,9 +36,9 @@ public final class Consumers {
     private final WarningThrottle warnings;
     private final Predicate<String> isQueue;
     private final EventCache eventCache;
-    private final Map<String, ItemClaimer> desks = new ConcurrentHashMap<>();
-    private final List<Running> running = new CopyOnWriteArrayList<>();
-    private final Map<String, DepthMonitor> watches = new ConcurrentHashMap<>();
+    private final Map<String, ItemClaimer> claimers = new ConcurrentHashMap<>();
+    private final List<RunningConsumer> running = new CopyOnWriteArrayList<>();
+    private final Map<String, DepthMonitor> depthMonitors = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
     private volatile boolean open;
 
@@ -71,24 +71,25 @@ public final class Consumers {
 
     /** Returns the queue's shared claimer. */
     public ItemClaimer itemClaimer(String queue) {
-        return desks.computeIfAbsent(queue, this::open);
+        return claimers.computeIfAbsent(queue, this::open);
     }
 
     private ItemClaimer open(String queue) {
-        return new ItemClaimer(queue, store.claims(), settings, platform, eventCache, watch(queue));
+        return new ItemClaimer(queue, store.claims(), settings, platform, eventCache, depthMonitor(queue));
     }
 
-    private DepthMonitor watch(String queue) {
-        return watches.computeIfAbsent(queue, name -> new DepthMonitor(name, store, listener, outageTracker, warnings));
+    private DepthMonitor depthMonitor(String queue) {
+        return depthMonitors.computeIfAbsent(
+                queue, name -> new DepthMonitor(name, store, listener, outageTracker, warnings));
     }
 
     /** Records that a child has enqueued items. Ignores children that are not queues. */
-    public void filled(String child) {
-        ItemClaimer itemClaimer = desks.get(child);
+    public void enqueued(String child) {
+        ItemClaimer itemClaimer = claimers.get(child);
         if (itemClaimer != null) {
-            itemClaimer.filled();
+            itemClaimer.enqueued();
         } else if (isQueue.test(child)) {
-            watch(child).filled();
+            depthMonitor(child).enqueued();
         }
     }
 
@@ -100,12 +101,13 @@ public final class Consumers {
     /** Starts the consumers that were created before the store was open. */
     public void opened() {
         open = true;
-        running.forEach(Running::signal);
+        running.forEach(RunningConsumer::signal);
     }
 
     /** Creates a consumer, which starts as soon as the store is open. */
     public Consumer consume(String queue, ConsumerSpec spec) {
-        Running consumer = new Running(queue, "consumer/" + queue + "/" + numbers.incrementAndGet(), spec);
+        RunningConsumer consumer =
+                new RunningConsumer(queue, "consumer/" + queue + "/" + numbers.incrementAndGet(), spec);
         running.add(consumer);
         consumer.begin();
         return consumer;
@@ -113,11 +115,11 @@ public final class Consumers {
 
     /** Stops all consumers from claiming, without waiting for items in flight. */
     public void end() {
-        ends();
+        requestStops();
     }
 
-    private List<CompletableFuture<Boolean>> ends() {
-        return running.stream().map(Running::end).toList();
+    private List<CompletableFuture<Boolean>> requestStops() {
+        return running.stream().map(RunningConsumer::end).toList();
     }
 
     /**
@@ -127,18 +129,18 @@ public final class Consumers {
      */
     public boolean stop(long deadline) {
         boolean inTime = true;
-        for (CompletableFuture<Boolean> end : ends()) {
+        for (CompletableFuture<Boolean> end : requestStops()) {
             inTime &= platform.await(end, Math.max(0, deadline - platform.nanoTime()));
         }
-        running.forEach(Running::quit);
-        for (DepthMonitor watch : watches.values()) {
-            inTime &= platform.await(watch.stop(), Math.max(0, deadline - platform.nanoTime()));
+        running.forEach(RunningConsumer::quit);
+        for (DepthMonitor monitor : depthMonitors.values()) {
+            inTime &= platform.await(monitor.stop(), Math.max(0, deadline - platform.nanoTime()));
         }
         return inTime;
     }
 
     /** One consumer on the platform's threads. */
-    private final class Running implements Consumer {
+    private final class RunningConsumer implements Consumer {
 
         private final ItemClaimer itemClaimer;
         private final ConsumerWorker consumerWorker;
@@ -146,7 +148,7 @@ public final class Consumers {
         private final WorkerRunner renewal;
         private final Runnable signal = this::signal;
 
-        Running(String queue, String name, ConsumerSpec spec) {
+        RunningConsumer(String queue, String name, ConsumerSpec spec) {
             this.itemClaimer = itemClaimer(queue);
             StarvationReporter reporter = new StarvationReporter(queue, starvationPublisher, late, warnings, platform);
             ItemLeases itemLeases = new ItemLeases(platform, spec.lease(), this::signalRenewal);
@@ -168,7 +170,7 @@ public final class Consumers {
         }
 
         void begin() {
-            itemClaimer.tell(signal);
+            itemClaimer.addWakeListener(signal);
             if (open) {
                 workerRunner.signal();
             }
@@ -181,20 +183,20 @@ public final class Consumers {
         }
 
         void quit() {
-            itemClaimer.forget(signal);
+            itemClaimer.removeWakeListener(signal);
             CompletableFuture<Void> unused = CompletableFuture.allOf(workerRunner.stop(), renewal.stop());
         }
 
         @Override
         public boolean stop(Duration timeout) {
-            long patience = AsyncCalls.nanos(Objects.requireNonNull(timeout, "timeout"));
+            long timeoutNanos = AsyncCalls.nanos(Objects.requireNonNull(timeout, "timeout"));
             if (platform.isInside()) {
                 throw new IllegalStateException(
                         "stop() was called by code that the engine is calling, and would wait for itself:"
                                 + " call it on an application thread");
             }
             CompletableFuture<Boolean> ended = end();
-            boolean inTime = platform.await(ended, patience);
+            boolean inTime = platform.await(ended, timeoutNanos);
             if (inTime) {
                 running.remove(this);
                 quit();

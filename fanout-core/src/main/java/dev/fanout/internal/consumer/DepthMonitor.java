@@ -37,10 +37,10 @@ final class DepthMonitor {
     private static final SafeLogger LOG = SafeLogger.of(DepthMonitor.class);
 
     /** Counting stops at this depth. */
-    static final int FURTHEST = 1_000;
+    static final int MAX_COUNTED = 1_000;
 
-    private static final int LINES = 100;
-    private static final Duration PACE = Duration.ofSeconds(1);
+    private static final int PAGE_SIZE = 100;
+    private static final Duration COUNT_INTERVAL = Duration.ofSeconds(1);
     private static final Duration RECOUNT = Duration.ofSeconds(10);
 
     private record Reported(Line line, int depth) {}
@@ -55,9 +55,9 @@ final class DepthMonitor {
     private final Platform platform;
 
     /** The instances that were last reported as not empty, least recently counted first. */
-    private final Map<Long, Reported> told = new LinkedHashMap<>();
+    private final Map<Long, Reported> reported = new LinkedHashMap<>();
 
-    private final Set<Long> mourned = ConcurrentHashMap.newKeySet();
+    private final Set<Long> reportedDead = ConcurrentHashMap.newKeySet();
     private final Map<Long, Line> touched = new LinkedHashMap<>();
 
     private boolean idle = true;
@@ -76,8 +76,8 @@ final class DepthMonitor {
         this.listener = listener;
         this.platform = store.platform();
         this.recountedAt = platform.nanoTime();
-        this.pages = new BacklogPager(queue, claims, LINES);
-        this.workerRunner = new WorkerRunner(store.platform(), new Counting(), outageTracker);
+        this.pages = new BacklogPager(queue, claims, PAGE_SIZE);
+        this.workerRunner = new WorkerRunner(store.platform(), new CountWorker(), outageTracker);
     }
 
     CompletableFuture<Void> stop() {
@@ -93,14 +93,14 @@ final class DepthMonitor {
     }
 
     /** Records that an instance's dead items were requeued, so that the next dead item is reported again. */
-    void revived(Line line) {
-        mourned.remove(line.no());
+    void requeued(Line line) {
+        reportedDead.remove(line.no());
         touched(line);
     }
 
     /** Records that items were enqueued. */
-    void filled() {
-        pages.filled();
+    void enqueued() {
+        pages.enqueued();
         wake();
     }
 
@@ -128,13 +128,13 @@ final class DepthMonitor {
     }
 
     /** Counts one page of instances per step. */
-    private final class Counting implements Worker {
+    private final class CountWorker implements Worker {
 
         @Override
         public NextStep step() {
             scheduleRecount();
             if (fallsIdle()) {
-                return told.isEmpty() ? NextStep.ON_SIGNAL : NextStep.idleFor(RECOUNT);
+                return reported.isEmpty() ? NextStep.ON_SIGNAL : NextStep.idleFor(RECOUNT);
             }
             List<Line> lines = next();
             try {
@@ -143,7 +143,7 @@ final class DepthMonitor {
                 lines.forEach(DepthMonitor.this::touched);
                 throw uncounted;
             }
-            return NextStep.after(PACE);
+            return NextStep.after(COUNT_INTERVAL);
         }
 
         @Override
@@ -157,8 +157,8 @@ final class DepthMonitor {
         long now = platform.nanoTime();
         if (now - recountedAt >= RECOUNT.toNanos()) {
             recountedAt = now;
-            told.values().stream()
-                    .limit(LINES)
+            reported.values().stream()
+                    .limit(PAGE_SIZE)
                     .map(Reported::line)
                     .forEach(line -> touched.putIfAbsent(line.no(), line));
         }
@@ -176,13 +176,13 @@ final class DepthMonitor {
         List<Long> numbers = lines.stream().map(Line::no).toList();
         Map<Long, Dead> dead = claims.dead(numbers, 1).stream()
                 .collect(Collectors.toMap(one -> one.claim().line(), one -> one));
-        lines.forEach(line -> tellDead(line, dead.get(line.no())));
-        Map<Long, Integer> depths = queues.depths(numbers, FURTHEST);
+        lines.forEach(line -> reportDead(line, dead.get(line.no())));
+        Map<Long, Integer> depths = queues.depths(numbers, MAX_COUNTED);
         for (Line line : lines) {
             int depth = depths.getOrDefault(line.no(), 0);
-            Reported before = told.remove(line.no());
+            Reported before = reported.remove(line.no());
             if (depth > 0) {
-                told.put(line.no(), new Reported(line, depth));
+                reported.put(line.no(), new Reported(line, depth));
             }
             if (depth != (before == null ? 0 : before.depth())) {
                 listener.depth(queue, line.tenant(), line.id(), depth);
@@ -191,10 +191,10 @@ final class DepthMonitor {
     }
 
     /** Reports an instance once, however many items die, until it has no dead items left. */
-    private void tellDead(Line line, @Nullable Dead first) {
+    private void reportDead(Line line, @Nullable Dead first) {
         if (first == null) {
-            mourned.remove(line.no());
-        } else if (mourned.add(line.no())) {
+            reportedDead.remove(line.no());
+        } else if (reportedDead.add(line.no())) {
             warnings.warn(
                     LOG,
                     "queue=" + queue + " has an instance with dead items",
@@ -212,7 +212,7 @@ final class DepthMonitor {
         Set<Line> lines = new LinkedHashSet<>(pages.hasMore() ? pages.next() : List.of());
         synchronized (this) {
             Iterator<Line> all = touched.values().iterator();
-            for (int i = 0; i < LINES && all.hasNext(); i++) {
+            for (int i = 0; i < PAGE_SIZE && all.hasNext(); i++) {
                 lines.add(all.next());
                 all.remove();
             }

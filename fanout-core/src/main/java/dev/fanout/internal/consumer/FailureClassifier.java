@@ -27,10 +27,10 @@ import java.util.Set;
 final class FailureClassifier {
 
     /** More items than one consumer sees failing at once in any outage. */
-    private static final int REMEMBERED = 10_000;
+    private static final int MAX_REMEMBERED = 10_000;
 
     /** Up to this many tenants, or instances of a tenant, may fail for unrelated reasons. */
-    private static final int FEW = 8;
+    private static final int MAX_UNRELATED = 8;
 
     private final Platform platform;
     private final long undecidedFor;
@@ -96,10 +96,10 @@ final class FailureClassifier {
         long since = before == null || othersSucceeded || !undecided.isEmpty() ? now : before.aloneSince();
         Failure failure = new Failure(item.line(), successes, since, now);
         failures.put(no, failure);
-        if (failures.size() > REMEMBERED) {
+        if (failures.size() > MAX_REMEMBERED) {
             failures.remove(failures.keySet().iterator().next());
         }
-        forgetStale(now);
+        evictStale(now);
         FailedEvent event = failedEvent(item, now);
         if (event.isolated() && !OutageSigns.in(outcome)) {
             return othersSucceeded || (undecided.isEmpty() && now - event.since() > undecidedFor);
@@ -121,7 +121,7 @@ final class FailureClassifier {
             event = new FailedEvent(successes, now, true);
         }
         events.put(key, event);
-        if (events.size() > REMEMBERED) {
+        if (events.size() > MAX_REMEMBERED) {
             events.remove(events.keySet().iterator().next());
         }
         return event;
@@ -143,15 +143,15 @@ final class FailureClassifier {
     }
 
     /** Returns some of the instances with an undecided failure. */
-    List<Line> undecidedLines() {
+    List<Line> undecidedInstances() {
         return undecided.values().stream()
                 .map(Failure::line)
                 .distinct()
-                .limit(FEW)
+                .limit(MAX_UNRELATED)
                 .toList();
     }
 
-    private void forgetStale(long now) {
+    private void evictStale(long now) {
         Iterator<Failure> oldest = undecided.values().iterator();
         while (oldest.hasNext() && now - oldest.next().at() > stale) {
             oldest.remove();
@@ -175,8 +175,8 @@ final class FailureClassifier {
      * Returns whether an instance may be unaffected by the outage. More than 8 failing instances or tenants imply the
      * rest.
      */
-    boolean isSpared(Line line) {
+    boolean mayBeUnaffected(Line line) {
         Set<Long> ofTenant = tried.getOrDefault(line.tenant(), Set.of());
-        return tried.size() <= FEW && ofTenant.size() <= FEW && !ofTenant.contains(line.no());
+        return tried.size() <= MAX_UNRELATED && ofTenant.size() <= MAX_UNRELATED && !ofTenant.contains(line.no());
     }
 }

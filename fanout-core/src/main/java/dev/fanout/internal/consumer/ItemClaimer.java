@@ -8,7 +8,7 @@ import dev.fanout.Queue.Dead;
 import dev.fanout.Queue.Item;
 import dev.fanout.Queue.Settled;
 import dev.fanout.Settings;
-import dev.fanout.internal.consumer.ClaimScheduler.Look;
+import dev.fanout.internal.consumer.ClaimScheduler.ClaimMode;
 import dev.fanout.internal.log.EventCache;
 import dev.fanout.internal.log.EventCache.Found;
 import dev.fanout.internal.runtime.Backoff;
@@ -42,7 +42,7 @@ public final class ItemClaimer {
     /**
      * While no other event is readable either, a read failure counts only after this multiple of the allowed attempts.
      */
-    private static final int DOUBTED = 3;
+    private static final int UNREADABLE_ATTEMPTS_FACTOR = 3;
 
     private static final int PROBED_LINES = 100;
 
@@ -81,24 +81,24 @@ public final class ItemClaimer {
 
     /** Claims up to {@code most} items from any instances. */
     public List<Item> claim(int most, Duration lease) {
-        boolean overdue = backlogScanner.ifDue(settings.pollInterval());
-        List<Item> items = inTurn(most, lease);
+        boolean overdue = backlogScanner.scanIfDue(settings.pollInterval());
+        List<Item> items = claimInTurn(most, lease);
         if (!items.isEmpty()) {
             return items;
         }
         if (!overdue) {
-            backlogScanner.now();
+            backlogScanner.scan();
         }
-        return anywhere(most, lease);
+        return claimAnywhere(most, lease);
     }
 
-    private List<Item> inTurn(int most, Duration lease) {
+    private List<Item> claimInTurn(int most, Duration lease) {
         List<Item> items = new ArrayList<>();
-        for (Look look : Look.values()) {
+        for (ClaimMode mode : ClaimMode.values()) {
             int left = most - items.size();
             if (left > 0) {
                 try {
-                    items.addAll(claim(claimScheduler.next(look, left), left, look, lease));
+                    items.addAll(claim(claimScheduler.next(mode, left), left, mode, lease));
                 } catch (RuntimeException failure) {
                     if (items.isEmpty()) {
                         throw failure;
@@ -111,12 +111,14 @@ public final class ItemClaimer {
     }
 
     /** The caller backs off after an empty result, so this must not skip any instance with a due item. */
-    private List<Item> anywhere(int most, Duration lease) {
-        List<Item> items = claim(claimScheduler.many(Look.PLAIN), most, Look.PLAIN, lease);
-        return items.isEmpty() ? claim(claimScheduler.many(Look.ODD), most, Look.ODD, lease) : items;
+    private List<Item> claimAnywhere(int most, Duration lease) {
+        List<Item> items = claim(claimScheduler.nextPage(ClaimMode.BULK), most, ClaimMode.BULK, lease);
+        return items.isEmpty()
+                ? claim(claimScheduler.nextPage(ClaimMode.SINGLE), most, ClaimMode.SINGLE, lease)
+                : items;
     }
 
-    private List<Item> claim(List<Line> lines, int most, Look look, Duration lease) {
+    private List<Item> claim(List<Line> lines, int most, ClaimMode mode, Duration lease) {
         if (lines.isEmpty()) {
             return List.of();
         }
@@ -124,11 +126,11 @@ public final class ItemClaimer {
         long readIn = linesGeneration;
         List<Claim> got = List.of();
         try {
-            got = look == Look.ODD
+            got = mode == ClaimMode.SINGLE
                     ? claims.claim(numbers, most, lease, settings.attempts())
                     : claims.claimPlain(numbers, most, lease);
         } finally {
-            claimScheduler.claimed(lines, got, got.size() == most, look);
+            claimScheduler.claimed(lines, got, got.size() == most, mode);
         }
         long generation = eventCache.generation();
         if (generation != readIn) {
@@ -136,7 +138,7 @@ public final class ItemClaimer {
             linesGeneration = generation;
             return itemsOfStaleLines(lines, got);
         }
-        if (look == Look.ODD) {
+        if (mode == ClaimMode.SINGLE) {
             // An expired lease counts as a failure, and may have been the item's last attempt.
             lines.forEach(depths::touched);
         }
@@ -156,23 +158,23 @@ public final class ItemClaimer {
         if (!others.isEmpty()) {
             claims.hold(others, new Holding(false, Duration.ZERO, false, 0, null));
         }
-        backlogScanner.now();
+        backlogScanner.scan();
         return items(
                 lines, got.stream().filter(claim -> ours.contains(claim.line())).toList());
     }
 
     /** Claims from matching instances, whether or not it is their turn. */
     List<Item> claimOutOfTurn(Predicate<Line> wanted, int most, Duration lease) {
-        backlogScanner.ifDue(settings.pollInterval());
+        backlogScanner.scanIfDue(settings.pollInterval());
         List<Line> lines = claimScheduler.outOfTurn(wanted);
-        List<Item> items = claim(lines, most, Look.PLAIN, lease);
+        List<Item> items = claim(lines, most, ClaimMode.BULK, lease);
         return items.isEmpty()
-                ? claim(lines.stream().limit(ClaimScheduler.ODD).toList(), most, Look.ODD, lease)
+                ? claim(lines.stream().limit(ClaimScheduler.SINGLE).toList(), most, ClaimMode.SINGLE, lease)
                 : items;
     }
 
     /** Returns the nanoseconds until a claim can find items that are already enqueued. */
-    long searchesIn() {
+    long nextScanIn() {
         return backlogScanner.dueIn();
     }
 
@@ -184,7 +186,7 @@ public final class ItemClaimer {
     }
 
     /** Returns those of the next page of a consumer's instances that have more items than a given number. */
-    List<Line> linesDeeperThan(ConsumerSpec spec, ToIntFunction<Line> items) {
+    List<Line> instancesDeeperThan(ConsumerSpec spec, ToIntFunction<Line> items) {
         List<Line> lines = spec.instance() == null || spec.tenant() == null
                 ? probed.next()
                 : claims.line(queue, spec.tenant(), spec.instance()).stream().toList();
@@ -204,7 +206,7 @@ public final class ItemClaimer {
             got = claims.claim(number, most, lease, settings.attempts());
             depths.touched(line);
         }
-        claimScheduler.claimed(List.of(line), got, false, Look.ODD);
+        claimScheduler.claimed(List.of(line), got, false, ClaimMode.SINGLE);
         return items(List.of(line), got);
     }
 
@@ -228,14 +230,15 @@ public final class ItemClaimer {
             }
         }
         // A server that is short of memory fails every read. That counts against an event only if it persists.
-        boolean isToBlame = found.others()
-                || unreadable.stream().allMatch(claim -> claim.attempt() > DOUBTED * settings.attempts());
+        boolean countsAsFailure = found.others()
+                || unreadable.stream()
+                        .allMatch(claim -> claim.attempt() > UNREADABLE_ATTEMPTS_FACTOR * settings.attempts());
         try {
-            giveBack(gone, names, new Holding(false, Duration.ZERO, true, 0, GONE));
-            giveBack(
+            releaseClaims(gone, names, new Holding(false, Duration.ZERO, true, 0, GONE));
+            releaseClaims(
                     unreadable,
                     names,
-                    new Holding(false, pauseOf(unreadable), isToBlame, settings.attempts(), UNREADABLE));
+                    new Holding(false, pauseOf(unreadable), countsAsFailure, settings.attempts(), UNREADABLE));
         } catch (RuntimeException failure) {
             if (items.isEmpty()) {
                 throw failure;
@@ -251,7 +254,7 @@ public final class ItemClaimer {
             return eventCache.of(queue, got);
         } catch (RuntimeException unread) {
             try {
-                giveBack(got, lines, new Holding(false, pauseOf(got), false, 0, null));
+                releaseClaims(got, lines, new Holding(false, pauseOf(got), false, 0, null));
             } catch (RuntimeException alsoThis) {
                 unread.addSuppressed(alsoThis);
             }
@@ -259,7 +262,7 @@ public final class ItemClaimer {
         }
     }
 
-    private void giveBack(List<Claim> claimed, Map<Long, Line> lines, Holding how) {
+    private void releaseClaims(List<Claim> claimed, Map<Long, Line> lines, Holding how) {
         if (!claimed.isEmpty()) {
             claims.hold(claimed, how);
             claimed.stream().map(one -> lines.get(one.line())).forEach(this::settled);
@@ -267,7 +270,7 @@ public final class ItemClaimer {
     }
 
     private Duration pauseOf(List<Claim> items) {
-        return backoff.pause(items.stream().mapToInt(Claim::attempt).max().orElse(1));
+        return backoff.delay(items.stream().mapToInt(Claim::attempt).max().orElse(1));
     }
 
     /** Removes completed items. */
@@ -282,26 +285,27 @@ public final class ItemClaimer {
 
     /** Releases failed items. All get the backoff of the item with the most attempts. */
     public Settled fail(List<? extends Item> items, String cause) {
-        Duration pause = pauseOf(items.stream().map(item -> mine(item).claim()).toList());
+        Duration pause =
+                pauseOf(items.stream().map(item -> requireOwn(item).claim()).toList());
         Holding failed = new Holding(false, pause, true, settings.attempts(), cause);
         return settle(items, some -> claims.hold(some, failed));
     }
 
     /** Marks items as dead. */
-    Settled kill(List<? extends Item> items, String cause) {
+    Settled markDead(List<? extends Item> items, String cause) {
         return settle(items, some -> claims.hold(some, new Holding(false, Duration.ZERO, true, 0, cause)));
     }
 
     /** Extends the leases of items. */
     public Settled extend(List<? extends Item> items, Duration lease) {
-        return divided(items, some -> claims.hold(some, new Holding(true, lease, false, 0, null)));
+        return splitByOutcome(items, some -> claims.hold(some, new Holding(true, lease, false, 0, null)));
     }
 
     private Settled settle(List<? extends Item> items, UnaryOperator<List<Claim>> how) {
-        Settled settled = divided(items, how);
+        Settled settled = splitByOutcome(items, how);
         boolean free = false;
         for (Item item : items) {
-            free |= settled(mine(item).line());
+            free |= settled(requireOwn(item).line());
         }
         if (free) {
             waiting.forEach(Runnable::run);
@@ -314,19 +318,19 @@ public final class ItemClaimer {
         return claimScheduler.settled(line);
     }
 
-    private Settled divided(List<? extends Item> items, UnaryOperator<List<Claim>> how) {
-        List<Claim> all = items.stream().map(item -> mine(item).claim()).toList();
+    private Settled splitByOutcome(List<? extends Item> items, UnaryOperator<List<Claim>> how) {
+        List<Claim> all = items.stream().map(item -> requireOwn(item).claim()).toList();
         Set<Claim> lost = all.isEmpty() ? Set.of() : new HashSet<>(how.apply(all));
         if (lost.isEmpty()) {
             return new Settled(List.copyOf(items), List.of());
         }
         List<Item> done = new ArrayList<>();
         List<Item> gone = new ArrayList<>();
-        items.forEach(item -> (lost.contains(mine(item).claim()) ? gone : done).add(item));
+        items.forEach(item -> (lost.contains(requireOwn(item).claim()) ? gone : done).add(item));
         return new Settled(done, gone);
     }
 
-    private ClaimedItem mine(Item item) {
+    private ClaimedItem requireOwn(Item item) {
         if (!(item instanceof ClaimedItem claimed)) {
             throw new IllegalArgumentException("an item that was not claimed from a queue: " + item);
         }
@@ -363,23 +367,23 @@ public final class ItemClaimer {
     public long requeue(String tenant, String instance) {
         Optional<Line> line = claims.line(queue, tenant, instance);
         long back = line.map(one -> claims.requeue(one.no(), Optional.empty())).orElse(0L);
-        line.ifPresent(depths::revived);
+        line.ifPresent(depths::requeued);
         return back;
     }
 
     /** Registers a callback that runs whenever more items may be claimable. */
-    void tell(Runnable hungry) {
-        waiting.add(hungry);
+    void addWakeListener(Runnable callback) {
+        waiting.add(callback);
     }
 
-    void forget(Runnable hungry) {
-        waiting.remove(hungry);
+    void removeWakeListener(Runnable callback) {
+        waiting.remove(callback);
     }
 
     /** Records that items were enqueued, and wakes the consumers. */
-    public void filled() {
-        backlogScanner.filled();
-        depths.filled();
+    public void enqueued() {
+        backlogScanner.enqueued();
+        depths.enqueued();
         waiting.forEach(Runnable::run);
     }
 }

@@ -35,12 +35,12 @@ final class ItemDispatcher {
     private final Predicate<Item> isOwn;
     private final Runnable done;
     private final Deque<List<ClaimedItem>> waiting = new ArrayDeque<>();
-    private final Deque<List<ClaimedItem>> overtaking = new ArrayDeque<>();
+    private final Deque<List<ClaimedItem>> prioritized = new ArrayDeque<>();
     private List<Handled> handled = new ArrayList<>();
     private int working;
     private boolean ending;
-    private @Nullable String crowd;
-    private boolean overtook;
+    private @Nullable String noisyTenant;
+    private boolean lastWasPrioritized;
     private long lastBegun;
     private boolean lastWasLong;
 
@@ -60,9 +60,9 @@ final class ItemDispatcher {
     /**
      * Queues items for handling.
      *
-     * @param crowd the noisy tenant, or null if there is none
+     * @param noisyTenant the noisy tenant, or null if there is none
      */
-    void take(List<Item> items, @Nullable String crowd) {
+    void take(List<Item> items, @Nullable String noisyTenant) {
         Map<Chain, List<ClaimedItem>> chains = new LinkedHashMap<>();
         for (Item item : items) {
             ClaimedItem one = (ClaimedItem) item;
@@ -71,9 +71,11 @@ final class ItemDispatcher {
         }
         int more;
         synchronized (this) {
-            this.crowd = crowd;
-            chains.values().forEach(chain -> (crowd == null || isOfCrowd(chain) ? waiting : overtaking).add(chain));
-            more = Math.min(concurrency - working, waiting.size() + overtaking.size());
+            this.noisyTenant = noisyTenant;
+            chains.values()
+                    .forEach(chain ->
+                            (noisyTenant == null || isOfNoisyTenant(chain) ? waiting : prioritized).add(chain));
+            more = Math.min(concurrency - working, waiting.size() + prioritized.size());
             working += more;
             lastBegun = more > 0 ? platform.nanoTime() : lastBegun;
         }
@@ -82,8 +84,8 @@ final class ItemDispatcher {
         }
     }
 
-    private boolean isOfCrowd(List<ClaimedItem> chain) {
-        return chain.get(0).tenant().equals(crowd);
+    private boolean isOfNoisyTenant(List<ClaimedItem> chain) {
+        return chain.get(0).tenant().equals(noisyTenant);
     }
 
     private void work() {
@@ -100,8 +102,8 @@ final class ItemDispatcher {
             working--;
             return List.of();
         }
-        overtook = !overtaking.isEmpty() && (!overtook || waiting.isEmpty());
-        return (overtook ? overtaking : waiting).removeFirst();
+        lastWasPrioritized = !prioritized.isEmpty() && (!lastWasPrioritized || waiting.isEmpty());
+        return (lastWasPrioritized ? prioritized : waiting).removeFirst();
     }
 
     /**
@@ -111,7 +113,7 @@ final class ItemDispatcher {
     private void handle(List<ClaimedItem> chain) {
         boolean stopped = false;
         for (int i = 0; i < chain.size(); i++) {
-            if (i > 0 && !stopped && givesWay(chain.subList(i, chain.size()))) {
+            if (i > 0 && !stopped && yieldToOthers(chain.subList(i, chain.size()))) {
                 break;
             }
             ClaimedItem item = chain.get(i);
@@ -125,11 +127,11 @@ final class ItemDispatcher {
         done.run();
     }
 
-    private synchronized boolean givesWay(List<ClaimedItem> rest) {
-        boolean gives = !overtaking.isEmpty() && isOfCrowd(rest);
+    private synchronized boolean yieldToOthers(List<ClaimedItem> rest) {
+        boolean gives = !prioritized.isEmpty() && isOfNoisyTenant(rest);
         if (gives) {
             waiting.addFirst(rest);
-            overtook = false;
+            lastWasPrioritized = false;
         }
         return gives;
     }
@@ -168,12 +170,12 @@ final class ItemDispatcher {
     }
 
     /** Gives every item that has not started the outcome of an immediate retry. */
-    synchronized void giveBack() {
-        Stream.concat(waiting.stream(), overtaking.stream())
+    synchronized void releaseWaiting() {
+        Stream.concat(waiting.stream(), prioritized.stream())
                 .flatMap(List::stream)
                 .forEach(item -> handled.add(new Handled(item, Outcome.retry(Duration.ZERO), lastBegun)));
         waiting.clear();
-        overtaking.clear();
+        prioritized.clear();
     }
 
     /**
@@ -185,7 +187,7 @@ final class ItemDispatcher {
     }
 
     /** Returns how many of the wanted items to claim now. */
-    synchronized int room(int wanted) {
+    synchronized int capacity(int wanted) {
         if (!isIdle()) {
             return 0;
         }
@@ -202,11 +204,11 @@ final class ItemDispatcher {
     }
 
     private boolean isIdle() {
-        return waiting.isEmpty() && overtaking.isEmpty();
+        return waiting.isEmpty() && prioritized.isEmpty();
     }
 
     /** Returns the noisy tenant, if only its items are waiting. */
-    synchronized Optional<String> crowdAlone() {
-        return overtaking.isEmpty() && !waiting.isEmpty() ? Optional.ofNullable(crowd) : Optional.empty();
+    synchronized Optional<String> onlyNoisyTenant() {
+        return prioritized.isEmpty() && !waiting.isEmpty() ? Optional.ofNullable(noisyTenant) : Optional.empty();
     }
 }

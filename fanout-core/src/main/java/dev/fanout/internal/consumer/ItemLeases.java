@@ -27,9 +27,9 @@ final class ItemLeases {
         this.onLeased = onLeased;
     }
 
-    void leased(List<Item> items, long asked) {
+    void leased(List<Item> items, long requestedAt) {
         synchronized (this) {
-            items.forEach(item -> terms.put(item, new Term(asked, false)));
+            items.forEach(item -> terms.put(item, new Term(requestedAt, false)));
         }
         if (!items.isEmpty()) {
             onLeased.run();
@@ -37,8 +37,8 @@ final class ItemLeases {
     }
 
     /** Ignores items that were settled while the renewal ran, as {@link #lost} does. */
-    synchronized void renewed(List<Item> items, long asked) {
-        items.forEach(item -> terms.replace(item, new Term(asked, false)));
+    synchronized void renewed(List<Item> items, long requestedAt) {
+        items.forEach(item -> terms.replace(item, new Term(requestedAt, false)));
     }
 
     synchronized void lost(List<Item> items) {
@@ -82,7 +82,7 @@ final class ItemLeases {
     }
 
     /** Returns the tenant that has more than half of the items, or null. */
-    synchronized @Nullable String crowd() {
+    synchronized @Nullable String noisyTenant() {
         Map<String, Integer> counts = new HashMap<>();
         for (Item item : terms.keySet()) {
             if (counts.merge(item.tenant(), 1, Integer::sum) > terms.size() / 2) {

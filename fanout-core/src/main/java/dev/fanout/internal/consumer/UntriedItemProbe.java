@@ -71,7 +71,7 @@ final class UntriedItemProbe {
     }
 
     void succeeded() {
-        forget();
+        clear();
         candidates.clear();
         focus = null;
         failures = 0;
@@ -79,7 +79,7 @@ final class UntriedItemProbe {
         waiting = false;
     }
 
-    private void forget() {
+    private void clear() {
         seen.clear();
         failedEvents.clear();
         remembered = 0;
@@ -98,7 +98,7 @@ final class UntriedItemProbe {
     /** Returns whether the item is new. */
     private boolean see(ClaimedItem item) {
         if (remembered >= MAX_REMEMBERED) {
-            forget();
+            clear();
         }
         boolean isNew = seen.computeIfAbsent(item.line().no(), line -> new HashSet<>())
                 .add(item.claim().no());
@@ -126,7 +126,7 @@ final class UntriedItemProbe {
         probedAt = platform.nanoTime();
         waiting = true;
         if (candidates.isEmpty()) {
-            candidates.addAll(itemClaimer.linesDeeperThan(
+            candidates.addAll(itemClaimer.instancesDeeperThan(
                     spec, line -> seen.getOrDefault(line.no(), Set.of()).size()));
         }
         Line line = focus != null && probes % 2 == 0 ? focus : nextCandidate();

@@ -27,43 +27,60 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the transaction handle of the store
  * @param spec the child's declaration
  * @param childFilter the child's own filter
- * @param way supplies that filter combined with those of the parents; throws if this process does not declare them all
+ * @param pathFilter supplies that filter combined with those of the parents; throws if this process does not declare them all
  * @param childHealth the child's recent successes and failures
  * @param streamForwarding forwards records to the child stream; null for other kinds of child
- * @param lines creates the delivery that enqueues for instances; null unless the child is a queue
+ * @param queueDeliveryFactory creates the delivery that enqueues for instances; null unless the child is a queue
  * @param incarnation the database incarnation that delivered events carry
- * @param called holds the projection to call: the declared one, wrapped in any interceptors
- * @param calledFromHistory like {@code called}, for events that are read from the history
+ * @param intercepted holds the projection to call: the declared one, wrapped in any interceptors
+ * @param interceptedForHistory like {@code intercepted}, for events that are read from the history
  */
 public record ChildRuntime<T>(
         ChildSpec<T> spec,
         ChildFilter childFilter,
-        Supplier<ChildFilter> way,
+        Supplier<ChildFilter> pathFilter,
         ChildHealth childHealth,
         @Nullable StreamForwarding streamForwarding,
-        Delivery.@Nullable Maker lines,
+        Delivery.@Nullable Factory queueDeliveryFactory,
         int incarnation,
-        ChildSpec<T> called,
-        ChildSpec<T> calledFromHistory) {
+        ChildSpec<T> intercepted,
+        ChildSpec<T> interceptedForHistory) {
 
     /** Creates a runtime without interceptors. */
     ChildRuntime(
             ChildSpec<T> spec,
             ChildFilter childFilter,
-            Supplier<ChildFilter> way,
+            Supplier<ChildFilter> pathFilter,
             ChildHealth childHealth,
             @Nullable StreamForwarding streamForwarding,
-            Delivery.@Nullable Maker lines,
+            Delivery.@Nullable Factory queueDeliveryFactory,
             int incarnation) {
-        this(spec, childFilter, way, childHealth, streamForwarding, lines, incarnation, spec, spec);
+        this(
+                spec,
+                childFilter,
+                pathFilter,
+                childHealth,
+                streamForwarding,
+                queueDeliveryFactory,
+                incarnation,
+                spec,
+                spec);
     }
 
     /**
      * Returns the runtime for a backfill. It also applies the parents' filters, which history events have not passed.
      */
-    public ChildRuntime<T> filling() {
+    public ChildRuntime<T> forBackfill() {
         return new ChildRuntime<>(
-                spec, way.get(), way, childHealth, null, null, incarnation, calledFromHistory, calledFromHistory);
+                spec,
+                pathFilter.get(),
+                pathFilter,
+                childHealth,
+                null,
+                null,
+                incarnation,
+                interceptedForHistory,
+                interceptedForHistory);
     }
 
     boolean latestOnly() {
@@ -81,22 +98,22 @@ public record ChildRuntime<T>(
             CursorState<T> cursorState,
             BooleanSupplier owned,
             Platform platform) {
-        if (lines != null) {
-            return lines.make(childFilter, projectionInvoker, cursorState, cursorStores, platform);
+        if (queueDeliveryFactory != null) {
+            return queueDeliveryFactory.make(childFilter, projectionInvoker, cursorState, cursorStores, platform);
         }
         if (streamForwarding != null) {
             return Delivery.forward();
         }
-        Projection foreign = called.projection();
-        if (foreign == null) {
+        Projection external = intercepted.projection();
+        if (external == null) {
             return new TransactionalDelivery<>(
                     name,
-                    Objects.requireNonNull(called.transactional()),
+                    Objects.requireNonNull(intercepted.transactional()),
                     projectionInvoker,
                     cursorStores.cursors(),
                     platform);
         }
-        return new ExternalDelivery<>(foreign, spec.concurrency(), projectionInvoker, owned, platform);
+        return new ExternalDelivery<>(external, spec.concurrency(), projectionInvoker, owned, platform);
     }
 
     List<Forward> forwarded(List<LogRecord> records) {
@@ -113,7 +130,7 @@ public record ChildRuntime<T>(
     }
 
     /** Signals the relay if a committed checkpoint forwarded records. */
-    void wrote(Advance step) {
+    void onCheckpoint(Advance step) {
         if (streamForwarding != null && !step.forwarded().isEmpty()) {
             streamForwarding.written().run();
         }

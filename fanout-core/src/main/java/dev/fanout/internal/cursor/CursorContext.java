@@ -14,7 +14,7 @@ import java.util.function.BiConsumer;
 /**
  * The collaborators that all cursors of a node share.
  *
- * @param strange receives the child's name and the reason when a projection reports an unknown event
+ * @param unknownEventHandler receives the child's name and the reason when a projection reports an unknown event
  */
 public record CursorContext(
         LogCache logCache,
@@ -24,12 +24,20 @@ public record CursorContext(
         LeaseGuard leaseGuard,
         WaiterRegistry waiterRegistry,
         RecentFailures recentFailures,
-        BiConsumer<String, String> strange,
+        BiConsumer<String, String> unknownEventHandler,
         Platform platform) {
 
     /** Returns a copy with another cache and other settings. */
-    public CursorContext with(LogCache memory, Settings numbers) {
+    public CursorContext with(LogCache otherCache, Settings otherSettings) {
         return new CursorContext(
-                memory, memoryBudget, numbers, listener, leaseGuard, waiterRegistry, recentFailures, strange, platform);
+                otherCache,
+                memoryBudget,
+                otherSettings,
+                listener,
+                leaseGuard,
+                waiterRegistry,
+                recentFailures,
+                unknownEventHandler,
+                platform);
     }
 }

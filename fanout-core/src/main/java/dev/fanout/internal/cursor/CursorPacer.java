@@ -40,14 +40,14 @@ final class CursorPacer {
 
     /** Starts a pause and returns its length: what the projection requested, or else the backoff for this attempt. */
     Duration pause(Outcome refusal, int attempt) {
-        Duration length = refusal instanceof Outcome.Retry retry ? DeliveryResult.pause(retry) : backoff.pause(attempt);
+        Duration length = refusal instanceof Outcome.Retry retry ? DeliveryResult.pause(retry) : backoff.delay(attempt);
         pause = new Deadline(platform.nanoTime(), length);
         return length;
     }
 
     Duration remainingPause() {
         Deadline current = pause;
-        return current == null ? Duration.ZERO : current.left(platform.nanoTime());
+        return current == null ? Duration.ZERO : current.remaining(platform.nanoTime());
     }
 
     /** Starts a sleep until the next record is due, and returns its length. */
@@ -59,7 +59,7 @@ final class CursorPacer {
 
     boolean isSleeping() {
         Deadline current = sleep;
-        return current != null && !current.isOver(platform.nanoTime());
+        return current != null && !current.isExpired(platform.nanoTime());
     }
 
     void wake() {

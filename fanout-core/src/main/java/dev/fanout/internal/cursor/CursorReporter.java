@@ -35,12 +35,18 @@ public final class CursorReporter implements HangListener {
     private final FanoutListener listener;
     private final WaiterRegistry waiterRegistry;
     private final RecentFailures failed;
-    private final BiConsumer<String, String> strange;
+    private final BiConsumer<String, String> unknownEventHandler;
 
     private int failures;
 
     CursorReporter(Attachment attachment, int partition, CursorContext node) {
-        this(attachment, partition, node.listener(), node.waiterRegistry(), node.recentFailures(), node.strange());
+        this(
+                attachment,
+                partition,
+                node.listener(),
+                node.waiterRegistry(),
+                node.recentFailures(),
+                node.unknownEventHandler());
     }
 
     public CursorReporter(
@@ -49,7 +55,7 @@ public final class CursorReporter implements HangListener {
             FanoutListener listener,
             WaiterRegistry waiterRegistry,
             RecentFailures failed,
-            BiConsumer<String, String> strange) {
+            BiConsumer<String, String> unknownEventHandler) {
         this.attachment = attachment.no();
         this.declared = attachment.declared();
         this.child = attachment.child();
@@ -57,7 +63,7 @@ public final class CursorReporter implements HangListener {
         this.listener = listener;
         this.waiterRegistry = waiterRegistry;
         this.failed = failed;
-        this.strange = strange;
+        this.unknownEventHandler = unknownEventHandler;
     }
 
     /** Returns the number of failed attempts since the last recovery. */
@@ -66,7 +72,7 @@ public final class CursorReporter implements HangListener {
     }
 
     /** Reports a committed checkpoint. */
-    void written(Advance step, List<LogRecord> acknowledged) {
+    void checkpointed(Advance step, List<LogRecord> acknowledged) {
         List<Event> events = acknowledged.stream().map(LogRecord::event).toList();
         waiterRegistry.applied(child, events);
         if (!events.isEmpty()) {
@@ -94,7 +100,7 @@ public final class CursorReporter implements HangListener {
     /** Reports a failed attempt that is retried after {@code pause}. Tolerates a cause whose message throws. */
     void failed(Outcome refusal, long position, Duration pause) {
         failures++;
-        String why = DeliveryResult.why(refusal);
+        String why = DeliveryResult.describe(refusal);
         failed.add(new Failed(attachment, partition, why));
         Throwable cause = refusal instanceof Outcome.Failed thrown ? thrown.cause() : null;
         if (failures == 1) {
@@ -104,17 +110,18 @@ public final class CursorReporter implements HangListener {
                     child,
                     partition,
                     position,
-                    why, cause);
+                    why,
+                    cause);
         }
         if (refusal instanceof Outcome.Unknown unknown) {
-            strange.accept(declared, unknown.why());
+            unknownEventHandler.accept(declared, unknown.why());
         }
         listener.failed(child, partition, failures, cause, pause);
     }
 
     /** Records a failure of the worker itself, as opposed to the child. The worker's runner logs it and retries. */
     void stepFailed(RuntimeException cause) {
-        failed.add(new Failed(attachment, partition, DeliveryResult.why(Outcome.failed(cause))));
+        failed.add(new Failed(attachment, partition, DeliveryResult.describe(Outcome.failed(cause))));
     }
 
     /** Reports a call that has not returned despite an interrupt, and so needs an operator. */
@@ -154,13 +161,9 @@ public final class CursorReporter implements HangListener {
     }
 
     /** Reports recovery, if an attempt had failed. */
-    void flows() {
+    void recovered() {
         if (failures > 0) {
-            LOG.info(
-                    "child={} partition={} delivers again after attempts={}",
-                    child,
-                    partition,
-                    failures);
+            LOG.info("child={} partition={} delivers again after attempts={}", child, partition, failures);
             failures = 0;
         }
     }
@@ -173,7 +176,7 @@ public final class CursorReporter implements HangListener {
     void parked(List<Poison> parked) {
         for (Poison one : parked) {
             LogRecord record = one.record();
-            String why = DeliveryResult.why(one.refusal());
+            String why = DeliveryResult.describe(one.refusal());
             warnThrottled(
                     "parked an entity, see children().parked(..)",
                     "child={} partition={} parked {} at version={} after attempts={}: {}",

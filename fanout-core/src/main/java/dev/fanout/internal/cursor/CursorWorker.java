@@ -66,7 +66,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CursorWorker<T> implements Worker, LogCache.Reader {
 
-    private static final int FIRST_SLAB = 512;
+    private static final int FIRST_BATCH = 512;
 
     /**
      * Size of the first redelivery page. It is small because an entity's events are applied sequentially, within one
@@ -97,7 +97,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     private final CacheInvalidation cacheInvalidation;
     private final RedeliveryScheduler redeliveryScheduler;
 
-    private boolean over;
+    private boolean fenced;
 
     /** Creates the worker. Running {@code signal} requests a step. */
     public CursorWorker(
@@ -132,7 +132,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
                 () -> leaseGuard.holds(lease),
                 platform);
         this.filterRunner = new FilterRunner(
-                childRuntime.childFilter(), childRuntime.way(), projectionInvoker, cursorStores.isPaged());
+                childRuntime.childFilter(), childRuntime.pathFilter(), projectionInvoker, cursorStores.isPaged());
         MemoryBudget memoryBudget = cursorContext.memoryBudget();
         this.parkedRedelivery = new ParkedRedelivery<>(
                 attachment,
@@ -144,12 +144,12 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
                 new SlabSizer(memoryBudget, FIRST_PAGE),
                 platform,
                 cursorState,
-                this::arrived);
+                this::onCheckpoint);
         this.redeliveryScheduler = new RedeliveryScheduler(platform);
         Backoff backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.pacer = new CursorPacer(platform, backoff);
         this.retryTracker = new RetryTracker(childRuntime.childHealth(), settings, backoff);
-        this.slabSizer = new SlabSizer(memoryBudget, FIRST_SLAB);
+        this.slabSizer = new SlabSizer(memoryBudget, FIRST_BATCH);
         this.partitionReader = new PartitionReader(partition, attachment, cursorStores, logCache);
         this.slabSelector = new SlabSelector(
                 partitionReader,
@@ -192,27 +192,27 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     }
 
     /** Signals that a requeue or discard of parked events was requested. */
-    public void asked() {
+    public void parkedRequestArrived() {
         redeliveryScheduler.request();
         signal.run();
     }
 
     /** Invalidates the cached state, which may be ahead of the store. The next step reloads it. */
-    public void doubt() {
-        cacheInvalidation.raise();
+    public void invalidate() {
+        cacheInvalidation.request();
     }
 
     /**
-     * Sets whether {@link #doubt()} will be called when a connection is lost. If not, every step starts by reading the
+     * Sets whether {@link #invalidate()} will be called when a connection is lost. If not, every step starts by reading the
      * stored cursor.
      */
-    public void trust(boolean told) {
-        partitionReader.trust(told);
+    public void setTrusted(boolean trusted) {
+        partitionReader.setTrusted(trusted);
     }
 
     @Override
     public NextStep step() throws Exception {
-        if (over) {
+        if (fenced) {
             return NextStep.ON_SIGNAL;
         }
         if (!leaseGuard.holds(lease)) {
@@ -225,62 +225,62 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         }
         try {
             if (!partitionReader.isTrusted() && !cursorState.isAsStored()) {
-                doubt();
+                invalidate();
             }
-            if (cacheInvalidation.isRaised()) {
-                forget();
+            if (cacheInvalidation.isRequested()) {
+                reload();
             }
             if (redeliveryScheduler.tryClaimStep()) {
                 return redeliverParked();
             }
             return processBatch()
-                    .orSooner(delivery.aside())
+                    .orSooner(delivery.runBackgroundWork())
                     .orSooner(redeliveryScheduler.isRequested() ? NextStep.NOW : NextStep.ON_SIGNAL);
         } catch (StoreUnavailableException lost) {
-            doubt();
+            invalidate();
             // The batch may have been too large for the network timeout.
-            slabSizer.slower();
+            slabSizer.shrink();
             throw lost;
         } catch (FencedException stale) {
-            over = true;
+            fenced = true;
             listener.fenced(lease.resource());
             leaseGuard.lost(lease);
             return NextStep.ON_SIGNAL;
         } catch (ForgottenException forgotten) {
             listener.reloaded(lease.resource());
-            doubt();
+            invalidate();
             return NextStep.NOW;
-        } catch (UnreadableException | OutOfMemoryError tooMuch) {
-            return withLess(tooMuch);
+        } catch (UnreadableException | OutOfMemoryError cause) {
+            return shrinkBatch(cause);
         } catch (RuntimeException failure) {
             cursorReporter.stepFailed(failure);
             throw failure;
         } finally {
-            cursorState.rest(logCache.cursors());
+            cursorState.trimCache(logCache.cursors());
         }
     }
 
     /** Shrinks the batch, down to one record, so that only the unreadable record blocks the cursor. */
-    private NextStep withLess(Throwable tooMuch) {
-        boolean lookedFurther = slabSelector.narrow(cursorState.position());
-        doubt();
-        forget();
+    private NextStep shrinkBatch(Throwable cause) {
+        boolean lookedFurther = slabSelector.suspendLookahead(cursorState.position());
+        invalidate();
+        reload();
         if (lookedFurther) {
             return NextStep.NOW;
         }
-        if (slabSizer.isSlowest()) {
-            return pausePartition(Outcome.failed(tooMuch));
+        if (slabSizer.isSmallest()) {
+            return pausePartition(Outcome.failed(cause));
         }
-        slabSizer.slower();
-        cursorReporter.unreadable(cursorState.position(), slabSizer.records(), tooMuch);
+        slabSizer.shrink();
+        cursorReporter.unreadable(cursorState.position(), slabSizer.records(), cause);
         return NextStep.NOW;
     }
 
-    private void forget() {
-        cacheInvalidation.settle();
-        cursorState.forget();
+    private void reload() {
+        cacheInvalidation.apply();
+        cursorState.invalidate();
         retryTracker.clear();
-        slabSelector.forget();
+        slabSelector.reset();
         redeliveryScheduler.request();
     }
 
@@ -297,13 +297,13 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
             }
         }
         return page.refusal()
-                .map(refusal -> DeliveryResult.isForAll(refusal) ? pausePartition(refusal) : NextStep.NOW)
+                .map(refusal -> DeliveryResult.pausesPartition(refusal) ? pausePartition(refusal) : NextStep.NOW)
                 .orElse(NextStep.NOW);
     }
 
     /** Runs the pipeline once: select, plan, deliver, checkpoint. */
     private NextStep processBatch() throws Exception {
-        SlabSelector.View selection = select();
+        SlabSelector.Selection selection = select();
         if (selection.records().isEmpty()) {
             pacer.recordBatch(false);
             return selection.dueIn().map(pacer::sleep).map(NextStep::after).orElse(NextStep.ON_SIGNAL);
@@ -311,7 +311,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         if (pacer.tryLinger(selection.records().size(), slabSizer.records())) {
             return NextStep.after(settings.linger());
         }
-        pacer.recordBatch(!selection.isFar() && selection.slab() >= slabSizer.records());
+        pacer.recordBatch(!selection.hasLookahead() && selection.slab() >= slabSizer.records());
 
         Batch<T> batch = plan(selection);
         DeliveryAttempt<T> attempt = deliver(batch);
@@ -321,23 +321,23 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         return scheduleNext(batch, attempt, progress);
     }
 
-    private SlabSelector.View select() {
-        retryTracker.passed(cursorState.at().position(), cursorState.ahead());
-        return slabSelector.from(cursorState, retryTracker);
+    private SlabSelector.Selection select() {
+        retryTracker.dropSettled(cursorState.cursor().position(), cursorState.ahead());
+        return slabSelector.select(cursorState, retryTracker);
     }
 
-    private Batch<T> plan(SlabSelector.View selection) {
+    private Batch<T> plan(SlabSelector.Selection selection) {
         long begun = platform.nanoTime();
         SlabPlanner planner = new SlabPlanner(
                 selection, filterRunner, cursorState, retryTracker, childRuntime.latestOnly(), platform, begun);
         SlabPlan plan = planner.plan();
         SlabCheckpointer<T> checkpointer = new SlabCheckpointer<>(
-                plan, cursorState, childRuntime, this::arrived, parkedRedelivery.parkedUpTo(plan.first()));
+                plan, cursorState, childRuntime, this::onCheckpoint, parkedRedelivery.parkedUpTo(plan.first()));
         return new Batch<>(selection, planner, checkpointer, begun);
     }
 
     private DeliveryAttempt<T> deliver(Batch<T> batch) throws Exception {
-        Iterator<List<Due>> chunks = slabSelector.shares(batch.planner(), retryTracker.entities());
+        Iterator<List<Due>> chunks = slabSelector.chunks(batch.planner(), retryTracker.entities());
         DeliveryAttempt<T> attempt = new DeliveryAttempt<>(
                 batch.plan(),
                 chunks,
@@ -354,9 +354,9 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     private Progress checkpoint(Batch<T> batch, DeliveryAttempt<T> attempt) {
         SlabPlan plan = batch.plan();
         List<Poison> poison = parkPoison(plan, attempt, batch.begun());
-        if (plan.hasNews(cursorState.at().position()) || !poison.isEmpty()) {
+        if (plan.needsCheckpoint(cursorState.cursor().position()) || !poison.isEmpty()) {
             Advance step = batch.checkpointer()
-                    .step(poison.stream().map(Poison::blocked).toList());
+                    .checkpoint(poison.stream().map(Poison::blocked).toList());
             cursorState.writeOnly(step);
             batch.checkpointer().written(step);
             cursorReporter.parked(poison);
@@ -370,12 +370,12 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     private NextStep scheduleNext(Batch<T> batch, DeliveryAttempt<T> attempt, Progress progress) {
         boolean stalled = !attempt.hasSucceeded() && !progress.parked() && !progress.settledAhead();
         Outcome refusal = attempt.refusal();
-        if (refusal != null && (attempt.isOver() || (stalled && retryTracker.isSuspect()))) {
+        if (refusal != null && (attempt.pausesPartition() || (stalled && retryTracker.isSuspect()))) {
             return pausePartition(refusal);
         }
         report(refusal == null ? batch.planner().refusal() : refusal, progress.parked());
         return stalled && batch.plan().settledFromStart() == 0
-                ? retryTracker.rest(batch.selection().dueIn(), platform.nanoTime())
+                ? retryTracker.nextStep(batch.selection().dueIn(), platform.nanoTime())
                 : NextStep.NOW;
     }
 
@@ -394,9 +394,9 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
             cursorReporter.failed(
                     refusal,
                     cursorState.position(),
-                    retryTracker.next(platform.nanoTime()).orElse(Duration.ZERO));
+                    retryTracker.nextRetryIn(platform.nanoTime()).orElse(Duration.ZERO));
         } else if (retryTracker.isEmpty()) {
-            cursorReporter.flows();
+            cursorReporter.recovered();
         }
     }
 
@@ -407,14 +407,14 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         return NextStep.after(length);
     }
 
-    private void arrived(Advance step, List<LogRecord> acknowledged) {
-        childRuntime.wrote(step);
-        cursorReporter.written(step, acknowledged);
+    private void onCheckpoint(Advance step, List<LogRecord> acknowledged) {
+        childRuntime.onCheckpoint(step);
+        cursorReporter.checkpointed(step, acknowledged);
     }
 
     /** A planned batch. {@code begun} is the monotonic time at which planning started. */
     private record Batch<T>(
-            SlabSelector.View selection, SlabPlanner planner, SlabCheckpointer<T> checkpointer, long begun) {
+            SlabSelector.Selection selection, SlabPlanner planner, SlabCheckpointer<T> checkpointer, long begun) {
 
         SlabPlan plan() {
             return planner.plan();

@@ -4,7 +4,7 @@ package dev.fanout.internal.cursor;
 import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.Checkpointer;
 import dev.fanout.internal.delivery.Delivery;
-import dev.fanout.internal.delivery.Delivery.Handed;
+import dev.fanout.internal.delivery.Delivery.CallResult;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.delivery.RetryTracker;
@@ -34,32 +34,32 @@ import org.jspecify.annotations.Nullable;
 final class DeliveryAttempt<T> {
 
     /** How long to probe entity by entity while none succeeds. */
-    private static final long PROBING = Duration.ofSeconds(1).toNanos();
+    private static final long PROBE_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final SlabPlan plan;
-    private final Iterator<List<Due>> shares;
+    private final Iterator<List<Due>> chunks;
     private final Delivery<T> delivery;
     private final Checkpointer checkpointer;
     private final RetryTracker retryTracker;
     private final BooleanSupplier owned;
     private final Platform platform;
-    private final Map<Long, Due> broken = new HashMap<>();
+    private final Map<Long, Due> failedByEntity = new HashMap<>();
 
     private @Nullable Outcome refusal;
     private boolean succeeded;
-    private int handed;
-    private long worked;
+    private int deliveredCount;
+    private long deliveryNanos;
 
     DeliveryAttempt(
             SlabPlan plan,
-            Iterator<List<Due>> shares,
+            Iterator<List<Due>> chunks,
             Delivery<T> delivery,
             Checkpointer checkpointer,
             RetryTracker retryTracker,
             BooleanSupplier owned,
             Platform platform) {
         this.plan = plan;
-        this.shares = shares;
+        this.chunks = chunks;
         this.delivery = delivery;
         this.checkpointer = checkpointer;
         this.retryTracker = retryTracker;
@@ -74,13 +74,13 @@ final class DeliveryAttempt<T> {
     }
 
     /** Returns the number of events passed to the child. */
-    int handed() {
-        return handed;
+    int deliveredCount() {
+        return deliveredCount;
     }
 
     /** Returns the nanoseconds spent in delivery calls. */
-    long worked() {
-        return worked;
+    long deliveryNanos() {
+        return deliveryNanos;
     }
 
     /** Returns whether any event was acknowledged. */
@@ -89,8 +89,8 @@ final class DeliveryAttempt<T> {
     }
 
     /** Returns whether the projection asked the whole partition to wait. */
-    boolean isOver() {
-        return DeliveryResult.isForAll(refusal);
+    boolean pausesPartition() {
+        return DeliveryResult.pausesPartition(refusal);
     }
 
     void run() throws Exception {
@@ -100,25 +100,25 @@ final class DeliveryAttempt<T> {
         long begun = platform.nanoTime();
         List<Due> tried = new ArrayList<>();
         boolean isSettled = true;
-        while (refusal == null && isSettled && owned.getAsBoolean() && shares.hasNext()) {
-            List<Due> share = shares.next();
-            tried.addAll(share);
-            hand(share);
+        while (refusal == null && isSettled && owned.getAsBoolean() && chunks.hasNext()) {
+            List<Due> chunk = chunks.next();
+            tried.addAll(chunk);
+            deliver(chunk);
             // MUST stop after a partly delivered chunk: the next would raise the gates above the rest.
-            isSettled = share.stream().allMatch(plan::isSettled);
+            isSettled = chunk.stream().allMatch(plan::isSettled);
         }
         if (refusal != null) {
             // The deadline starts now, so that a slow failure does not use up the other entities' time.
-            oneByOne(tried, Deadline.forParts(begun, platform.nanoTime()));
+            retryByEntity(tried, Deadline.forSplitRetry(begun, platform.nanoTime()));
         }
     }
 
-    private void oneByOne(List<Due> tried, Deadline time) throws Exception {
+    private void retryByEntity(List<Due> tried, Deadline time) throws Exception {
         for (List<Due> entity : entities(tried)) {
             if (mustEnd(time)) {
                 return;
             }
-            hand(entity);
+            deliver(entity);
         }
         Set<Long> known = tried.stream().map(Due::entityNo).collect(Collectors.toSet());
         List<Due> left = plan.due().stream()
@@ -129,13 +129,15 @@ final class DeliveryAttempt<T> {
             if (succeeded || mustEnd(time)) {
                 return;
             }
-            hand(entity.subList(0, 1));
+            deliver(entity.subList(0, 1));
         }
     }
 
     private boolean mustEnd(Deadline time) {
         long now = platform.nanoTime();
-        return isOver() || !owned.getAsBoolean() || (succeeded ? time.isOver(now) : now - time.begun() > PROBING);
+        return pausesPartition()
+                || !owned.getAsBoolean()
+                || (succeeded ? time.isExpired(now) : now - time.begun() > PROBE_NANOS);
     }
 
     /**
@@ -143,7 +145,7 @@ final class DeliveryAttempt<T> {
      */
     private List<List<Due>> entities(List<Due> some) {
         List<Due> open = some.stream()
-                .filter(one -> !plan.isSettled(one) && isBeforeBroken(one))
+                .filter(one -> !plan.isSettled(one) && precedesFailure(one))
                 .toList();
         List<List<Due>> entities = new ArrayList<>(SlabPlan.byEntity(open));
         if (entities.size() > 1) {
@@ -155,44 +157,45 @@ final class DeliveryAttempt<T> {
     /**
      * Returns whether an event precedes its entity's failed event. Such an event may have been rolled back with it.
      */
-    private boolean isBeforeBroken(Due one) {
-        Due known = broken.get(one.entityNo());
+    private boolean precedesFailure(Due one) {
+        Due known = failedByEntity.get(one.entityNo());
         return known == null || one.index() < known.index();
     }
 
-    private void hand(List<Due> events) throws Exception {
-        handed += events.size();
-        long alarms = retryTracker.alarms();
+    private void deliver(List<Due> events) throws Exception {
+        deliveredCount += events.size();
+        long failureSequence = retryTracker.failureSequence();
         long begun = platform.nanoTime();
-        List<Handed> groups = delivery.hand(plan, events, checkpointer);
-        worked += platform.nanoTime() - begun;
+        List<CallResult> groups = delivery.deliver(plan, events, checkpointer);
+        deliveryNanos += platform.nanoTime() - begun;
         // MUST record successes first: a call concurrent with a failure does not prove that the target was up
         // afterwards.
-        groups.forEach(group -> group.events().stream().filter(plan::isSettled).forEach(one -> flows(one, alarms)));
-        for (Handed group : groups) {
-            judge(group);
+        groups.forEach(group ->
+                group.events().stream().filter(plan::isSettled).forEach(one -> recordSuccess(one, failureSequence)));
+        for (CallResult group : groups) {
+            recordFailure(group);
         }
     }
 
-    private void judge(Handed group) throws Exception {
+    private void recordFailure(CallResult group) throws Exception {
         DeliveryResult deliveryResult = group.deliveryResult();
         List<Due> events = group.events();
         Outcome refused = deliveryResult.refusal();
         if (refused == null) {
             return;
         }
-        refusal = isOver() ? refusal : refused;
+        refusal = pausesPartition() ? refusal : refused;
         boolean oneEntity = SlabPlan.isOneEntity(events);
-        if (DeliveryResult.isForAll(refused) || (deliveryResult.whole() && !oneEntity)) {
+        if (DeliveryResult.pausesPartition(refused) || (deliveryResult.failedAsWhole() && !oneEntity)) {
             return;
         }
-        int at = deliveryResult.whole() ? 0 : deliveryResult.acknowledged();
+        int at = deliveryResult.failedAsWhole() ? 0 : deliveryResult.acknowledged();
         Due failed = events.get(at);
-        broken.put(failed.entityNo(), failed);
+        failedByEntity.put(failed.entityNo(), failed);
         retryTracker.failed(failed.record(), refused, platform.nanoTime());
         if (oneEntity && at > 0 && !plan.isSettled(events.get(0))) {
             // Redeliver the events that were rolled back with the failed one.
-            hand(events.subList(0, at));
+            deliver(events.subList(0, at));
         }
     }
 
@@ -200,12 +203,12 @@ final class DeliveryAttempt<T> {
      * Records an acknowledged event. A skip does not prove that the target is up, since a projection may skip without
      * contacting it.
      */
-    private void flows(Due one, long alarms) {
+    private void recordSuccess(Due one, long failureSequence) {
         succeeded = true;
         if (plan.disposition(one.index()) == Disposition.SKIPPED) {
             retryTracker.drop(one.entityNo());
         } else {
-            retryTracker.succeeded(one.entityNo(), alarms);
+            retryTracker.succeeded(one.entityNo(), failureSequence);
         }
     }
 }

@@ -5,7 +5,7 @@ import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.Checkpointer;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.Delivery;
-import dev.fanout.internal.delivery.Delivery.Handed;
+import dev.fanout.internal.delivery.Delivery.CallResult;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.delivery.FilterRunner;
@@ -95,7 +95,7 @@ final class ParkedRedelivery<T> {
 
     /** Counts the parked records between the cursor and {@code first}, the first position that the log still holds. */
     long parkedUpTo(long first) {
-        long at = cursorState.at().position();
+        long at = cursorState.cursor().position();
         return first > at ? parked.count(attachment, partition, at, first) : 0;
     }
 
@@ -113,9 +113,9 @@ final class ParkedRedelivery<T> {
             write(freeing(new Freed(entity, Long.MAX_VALUE, true)), Counts.NONE, Map.of(), List.of());
             return Page.DONE;
         }
-        boolean isGivenUp =
+        boolean isDiscarded =
                 request.wish() == Wish.DISCARD && events.get(0).event().version() <= request.upTo();
-        Page page = isGivenUp ? discard(request, events) : deliver(request, events);
+        Page page = isDiscarded ? discard(request, events) : deliver(request, events);
         slabSizer.took(events.size(), platform.nanoTime() - begun);
         return page;
     }
@@ -137,15 +137,16 @@ final class ParkedRedelivery<T> {
     private Page deliver(Request request, List<LogRecord> events) throws Exception {
         long entity = request.entityNo();
         Gate gate = new Gate(cursorState.gate(entity).version(), false);
-        Shown shown = sift(events);
-        SlabPlan plan = new SlabPlan(shown.events(), shown.filtered(), Map.of(entity, gate), record -> false, false);
-        PageSteps steps = new PageSteps(request, events, plan);
-        Outcome refusal = shown.failure();
+        FilteredPage filteredPage = filter(events);
+        SlabPlan plan = new SlabPlan(
+                filteredPage.events(), filteredPage.filtered(), Map.of(entity, gate), record -> false, false);
+        PageCheckpointer checkpointer = new PageCheckpointer(request, events, plan);
+        Outcome refusal = filteredPage.failure();
         if (!plan.due().isEmpty()) {
-            Outcome refused = hand(plan, plan.due(), steps);
+            Outcome refused = deliverEvents(plan, plan.due(), checkpointer);
             refusal = refused == null ? refusal : refused;
         }
-        steps.finish(refusal);
+        checkpointer.finish(refusal);
         return new Page(true, Optional.ofNullable(refusal));
     }
 
@@ -153,13 +154,14 @@ final class ParkedRedelivery<T> {
      * Delivers events, and redelivers those that were rolled back with a failed one, so that the failure is attributed
      * to the right event.
      */
-    private @Nullable Outcome hand(SlabPlan plan, List<Due> events, PageSteps steps) throws Exception {
+    private @Nullable Outcome deliverEvents(SlabPlan plan, List<Due> events, PageCheckpointer checkpointer)
+            throws Exception {
         Outcome refusal = null;
-        for (Handed group : delivery.hand(plan, events, steps)) {
+        for (CallResult group : delivery.deliver(plan, events, checkpointer)) {
             Outcome refused = group.deliveryResult().refusal();
             int good = group.deliveryResult().acknowledged();
             if (refused != null && good > 0 && !plan.isSettled(group.events().get(0))) {
-                Outcome earlier = hand(plan, group.events().subList(0, good), steps);
+                Outcome earlier = deliverEvents(plan, group.events().subList(0, good), checkpointer);
                 refused = earlier == null ? refused : earlier;
             }
             refusal = refusal == null ? refused : refusal;
@@ -175,17 +177,18 @@ final class ParkedRedelivery<T> {
      * @param filtered those that the filter rejected, by position
      * @param failure the filter's failure, or null
      */
-    private record Shown(
+    private record FilteredPage(
             List<LogRecord> events,
             Map<Long, Disposition> filtered,
             @Nullable Outcome failure) {}
 
-    private Shown sift(List<LogRecord> events) {
+    private FilteredPage filter(List<LogRecord> events) {
         Map<Long, Disposition> filtered = new HashMap<>();
-        return filterRunner.sift(events, filtered, Set.of()).failures().stream()
+        return filterRunner.filter(events, filtered, Set.of()).failures().stream()
                 .findFirst()
-                .map(failed -> new Shown(events.subList(0, failed.index()), filtered, failed.refusal()))
-                .orElseGet(() -> new Shown(events, filtered, null));
+                .map(filterFailure ->
+                        new FilteredPage(events.subList(0, filterFailure.index()), filtered, filterFailure.refusal()))
+                .orElseGet(() -> new FilteredPage(events, filtered, null));
     }
 
     private static Parking freeing(Freed freed) {
@@ -193,8 +196,8 @@ final class ParkedRedelivery<T> {
     }
 
     private void write(Parking parking, Counts counts, Map<Long, Long> gates, List<LogRecord> acknowledged) {
-        Advance step =
-                cursorState.step(cursorState.at().position(), counts, gates, parking, List.of(), Optional.empty());
+        Advance step = cursorState.checkpoint(
+                cursorState.cursor().position(), counts, gates, parking, List.of(), Optional.empty());
         cursorState.write(step);
         written.accept(step, acknowledged);
     }
@@ -203,18 +206,18 @@ final class ParkedRedelivery<T> {
      * Returns whether the cursor has passed a record. A record parked ahead of the cursor is not yet counted as parked.
      */
     private boolean isPassed(LogRecord record) {
-        return record.position() < cursorState.at().position();
+        return record.position() < cursorState.cursor().position();
     }
 
     /** Builds the checkpoints of one page, which release its settled prefix. */
-    private final class PageSteps implements Checkpointer {
+    private final class PageCheckpointer implements Checkpointer {
         private final Request request;
         private final long entity;
         private final List<LogRecord> events;
         private final SlabPlan plan;
         private int freed;
 
-        PageSteps(Request request, List<LogRecord> events, SlabPlan plan) {
+        PageCheckpointer(Request request, List<LogRecord> events, SlabPlan plan) {
             this.request = request;
             this.entity = request.entityNo();
             this.events = events;
@@ -223,7 +226,7 @@ final class ParkedRedelivery<T> {
 
         @Override
         public void prepare() {
-            cursorState.at();
+            cursorState.cursor();
             cursorState.gate(entity);
         }
 
@@ -237,8 +240,8 @@ final class ParkedRedelivery<T> {
             List<Freed> done = settled == freed
                     ? List.of()
                     : List.of(new Freed(entity, events.get(settled - 1).event().version(), false));
-            return cursorState.step(
-                    cursorState.at().position(),
+            return cursorState.checkpoint(
+                    cursorState.cursor().position(),
                     counts(settled),
                     plan.gates(),
                     new Parking(blocked, List.of(), done),
@@ -266,13 +269,13 @@ final class ParkedRedelivery<T> {
                 }
             }
             freed = settled;
-            plan.wrote();
+            plan.markCheckpointed();
             cursorState.written(step);
             written.accept(step, acknowledged);
         }
 
         private Blocked blocked(LogRecord refused, Outcome why) {
-            return new Blocked(entity, refused.event().version(), DeliveryResult.why(why), 1, request.asks());
+            return new Blocked(entity, refused.event().version(), DeliveryResult.describe(why), 1, request.asks());
         }
 
         /**
@@ -281,7 +284,7 @@ final class ParkedRedelivery<T> {
          */
         void finish(@Nullable Outcome refusal) {
             int settled = plan.settledFromStart();
-            List<Blocked> blocked = refusal == null || DeliveryResult.isForAll(refusal)
+            List<Blocked> blocked = refusal == null || DeliveryResult.pausesPartition(refusal)
                     ? List.of()
                     : List.of(blocked(events.get(settled), refusal));
             if (settled > freed || !blocked.isEmpty()) {

@@ -43,7 +43,7 @@ final class RedeliveryScheduler {
      */
     boolean tryClaimStep() {
         Deadline current = slice;
-        if ((current == null || !current.isOver(platform.nanoTime())) && requested.getAndSet(false)) {
+        if ((current == null || !current.isExpired(platform.nanoTime())) && requested.getAndSet(false)) {
             if (current == null) {
                 slice = new Deadline(platform.nanoTime(), SLICE);
             }

@@ -22,45 +22,45 @@ final class SlabCheckpointer<T> implements Checkpointer {
     private final SlabPlan plan;
     private final CursorState<T> cursorState;
     private final ChildRuntime<T> childRuntime;
-    private final BiConsumer<Advance, List<LogRecord>> arrived;
+    private final BiConsumer<Advance, List<LogRecord>> onCheckpoint;
     private final long parkedBefore;
 
     /**
      * Creates the checkpointer of a batch.
      *
-     * @param arrived receives each committed checkpoint and the records that it acknowledged
+     * @param onCheckpoint receives each committed checkpoint and the records that it acknowledged
      * @param parkedBefore how many of the expired records before the batch are parked
      */
     SlabCheckpointer(
             SlabPlan plan,
             CursorState<T> cursorState,
             ChildRuntime<T> childRuntime,
-            BiConsumer<Advance, List<LogRecord>> arrived,
+            BiConsumer<Advance, List<LogRecord>> onCheckpoint,
             long parkedBefore) {
         this.parkedBefore = parkedBefore;
         this.plan = plan;
         this.cursorState = cursorState;
         this.childRuntime = childRuntime;
-        this.arrived = arrived;
+        this.onCheckpoint = onCheckpoint;
     }
 
     @Override
     public void prepare() {
         // The planner has already loaded the gates.
-        cursorState.at();
+        cursorState.cursor();
     }
 
     @Override
     public Advance next() {
-        return step(List.of());
+        return checkpoint(List.of());
     }
 
     /** Builds a checkpoint that stores everything settled so far and parks the given entities. */
-    Advance step(List<Blocked> blocked) {
-        long from = cursorState.at().position();
+    Advance checkpoint(List<Blocked> blocked) {
+        long from = cursorState.cursor().position();
         long to = Math.max(from, plan.to());
-        Parking parking = new Parking(blocked, plan.aside(), List.of());
-        return cursorState.step(
+        Parking parking = new Parking(blocked, plan.newlyParked(), List.of());
+        return cursorState.checkpoint(
                 to, counts(from), plan.gates(), parking, childRuntime.forwarded(plan.acknowledged()), plan.last());
     }
 
@@ -78,8 +78,8 @@ final class SlabCheckpointer<T> implements Checkpointer {
     @Override
     public void written(Advance step) {
         List<LogRecord> acknowledged = plan.acknowledged();
-        plan.wrote();
+        plan.markCheckpointed();
         cursorState.written(step);
-        arrived.accept(step, acknowledged);
+        onCheckpoint.accept(step, acknowledged);
     }
 }

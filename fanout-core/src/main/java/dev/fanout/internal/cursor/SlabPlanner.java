@@ -31,10 +31,10 @@ final class SlabPlanner {
     private final Map<Long, Disposition> settled;
 
     /** For each entity that this step defers, the first deferred position. */
-    private final Map<Long, Long> still = new HashMap<>();
+    private final Map<Long, Long> deferredFrom = new HashMap<>();
 
     private final SlabPlan plan;
-    private final boolean isWhole;
+    private final boolean fullyFiltered;
     private @Nullable Outcome refusal;
 
     /**
@@ -44,7 +44,7 @@ final class SlabPlanner {
      * @param begun the start of the step, in monotonic nanoseconds
      */
     SlabPlanner(
-            SlabSelector.View view,
+            SlabSelector.Selection selection,
             FilterRunner filterRunner,
             CursorState<?> cursorState,
             RetryTracker retryTracker,
@@ -56,12 +56,12 @@ final class SlabPlanner {
         this.retryTracker = retryTracker;
         this.platform = platform;
         this.settled = new HashMap<>(cursorState.ahead());
-        retryTracker.waiting(begun).forEach(entity -> still.put(entity, 0L));
-        FilterRunner.Sifted sifted = sift(view.records());
-        List<LogRecord> seen = sifted.examined();
-        this.isWhole = seen.size() == view.records().size();
-        this.plan = new SlabPlan(seen, view.slab(), settled, gatesOf(seen), this::isStill, latestOnly);
-        blame(sifted);
+        retryTracker.inBackoff(begun).forEach(entity -> deferredFrom.put(entity, 0L));
+        FilterRunner.FilterResult filtered = filter(selection.records());
+        List<LogRecord> seen = filtered.examined();
+        this.fullyFiltered = seen.size() == selection.records().size();
+        this.plan = new SlabPlan(seen, selection.slab(), settled, gatesOf(seen), this::isDeferred, latestOnly);
+        recordFilterFailures(filtered);
     }
 
     SlabPlan plan() {
@@ -83,53 +83,56 @@ final class SlabPlanner {
      * Returns whether the filter saw every record. If not, no records may be added, because they would precede the
      * unfiltered ones.
      */
-    boolean isWhole() {
-        return isWhole;
+    boolean isFullyFiltered() {
+        return fullyFiltered;
     }
 
     /**
      * Adds records to deliver ahead of the cursor.
      *
-     * @param newcomers records positioned after all planned ones
-     * @return whether the filter saw all of them, as in {@link #isWhole}
+     * @param arrivals records positioned after all planned ones
+     * @return whether the filter saw all of them, as in {@link #fullyFiltered}
      */
-    boolean add(List<LogRecord> newcomers) {
-        FilterRunner.Sifted sifted = sift(newcomers);
-        List<LogRecord> seen = sifted.examined();
-        plan.add(seen, settled, gatesOf(seen), this::isStill);
-        blame(sifted);
-        return seen.size() == newcomers.size();
+    boolean add(List<LogRecord> arrivals) {
+        FilterRunner.FilterResult filtered = filter(arrivals);
+        List<LogRecord> seen = filtered.examined();
+        plan.add(seen, settled, gatesOf(seen), this::isDeferred);
+        recordFilterFailures(filtered);
+        return seen.size() == arrivals.size();
     }
 
-    private FilterRunner.Sifted sift(List<LogRecord> records) {
+    private FilterRunner.FilterResult filter(List<LogRecord> records) {
         if (filterRunner.defersParked()) {
             // The filter MUST NOT see parked events: they may be what makes it hang, and a record with a parked row
             // ahead of the cursor has to be counted as parked.
             gatesOf(records).forEach((entity, gate) -> {
                 if (gate.parked()) {
-                    still.put(entity, 0L);
+                    deferredFrom.put(entity, 0L);
                 }
             });
         }
-        FilterRunner.Sifted sifted = filterRunner.sift(records, settled, still.keySet());
-        sifted.failures()
-                .forEach(one -> still.put(one.record().entityNo(), one.record().position()));
-        return sifted;
+        FilterRunner.FilterResult filtered = filterRunner.filter(records, settled, deferredFrom.keySet());
+        filtered.failures()
+                .forEach(one ->
+                        deferredFrom.put(one.record().entityNo(), one.record().position()));
+        return filtered;
     }
 
-    private boolean isStill(LogRecord record) {
-        return !still.isEmpty() && record.position() >= still.getOrDefault(record.entityNo(), Long.MAX_VALUE);
+    private boolean isDeferred(LogRecord record) {
+        return !deferredFrom.isEmpty()
+                && record.position() >= deferredFrom.getOrDefault(record.entityNo(), Long.MAX_VALUE);
     }
 
     /** Treats a filter failure as a failure of the event, once no earlier event of its entity is pending. */
-    private void blame(FilterRunner.Sifted sifted) {
-        if (sifted.failures().isEmpty()) {
+    private void recordFilterFailures(FilterRunner.FilterResult filtered) {
+        if (filtered.failures().isEmpty()) {
             return;
         }
 
-        Map<Long, Gate> gates = gatesOf(sifted.examined());
-        Set<Long> withEarlier = plan.left().stream().map(SlabPlan.Due::entityNo).collect(Collectors.toSet());
-        for (FilterRunner.Failed one : sifted.failures()) {
+        Map<Long, Gate> gates = gatesOf(filtered.examined());
+        Set<Long> withEarlier =
+                plan.unsettled().stream().map(SlabPlan.Due::entityNo).collect(Collectors.toSet());
+        for (FilterRunner.FilterFailure one : filtered.failures()) {
             long entity = one.record().entityNo();
             // A parked entity is known to fail, so it says nothing about the child's health.
             if (!withEarlier.contains(entity)

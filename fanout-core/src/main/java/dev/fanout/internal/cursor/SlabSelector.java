@@ -38,15 +38,15 @@ import java.util.stream.Stream;
 final class SlabSelector {
 
     /** Preferred minimum of records per time slice. Fewer are not worth a step if the filter rejects most of them. */
-    private static final int SIGHT = 512;
+    private static final int MIN_SELECTION = 512;
 
     /** A child is slow if a full batch would take longer than this. */
-    private static final long NOTICED = Duration.ofMillis(100).toNanos();
+    private static final long SLOW_BATCH_NANOS = Duration.ofMillis(100).toNanos();
 
     /**
      * Cap on the measured overhead of a step. More indicates a database stall, which does not predict the next step.
      */
-    private static final long STALLED = Duration.ofSeconds(1).toNanos();
+    private static final long MAX_OVERHEAD_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final PartitionReader partitionReader;
     private final Settings settings;
@@ -54,18 +54,18 @@ final class SlabSelector {
     private final TenantLookahead tenantLookahead;
     private final RetryLookahead retryLookahead;
     private final Platform platform;
-    private final int atOnce;
+    private final int concurrency;
     private final CallSizer callSizer = new CallSizer();
 
-    private List<LogRecord> known = List.of();
+    private List<LogRecord> buffer = List.of();
     private boolean hasTenants;
     private boolean isSlow;
-    private boolean hasTurns;
-    private boolean looksFar;
+    private boolean timeSliced;
+    private boolean usedLookahead;
     private boolean isBlocked;
-    private long narrowUntil;
+    private long noLookaheadUntil;
     private int lastTaken;
-    private long besides;
+    private long overheadNanos;
 
     /** Creates a selector. {@code atOnce} is the child's concurrency. */
     SlabSelector(
@@ -74,12 +74,12 @@ final class SlabSelector {
             MemoryBudget memoryBudget,
             SlabSizer slabSizer,
             Platform platform,
-            int atOnce) {
+            int concurrency) {
         this.partitionReader = partitionReader;
         this.settings = settings;
         this.slabSizer = slabSizer;
         this.platform = platform;
-        this.atOnce = atOnce;
+        this.concurrency = concurrency;
         this.tenantLookahead = new TenantLookahead(partitionReader, settings, memoryBudget, platform);
         this.retryLookahead = new RetryLookahead(partitionReader, settings, memoryBudget);
     }
@@ -90,33 +90,41 @@ final class SlabSelector {
      * @param records the batch, followed by any records to deliver ahead of the cursor
      * @param slab how many leading records form the batch
      * @param dueIn if nothing is deliverable, the time until something may be, if known
-     * @param isFar whether lookahead was used, so that the step may deliver only some of the records
+     * @param hasLookahead whether lookahead was used, so that the step may deliver only some of the records
      */
-    record View(List<LogRecord> records, int slab, Optional<Duration> dueIn, boolean isFar) {}
+    record Selection(List<LogRecord> records, int slab, Optional<Duration> dueIn, boolean hasLookahead) {}
 
     /** Selects the records at the cursor. */
-    View from(CursorState<?> cursorState, RetryTracker held) {
-        long position = cursorState.at().position();
-        boolean mayLookFar = !partitionReader.isPaged() && position >= narrowUntil;
-        hasTurns = mayLookFar && partitionReader.isTrusted() && hasTenants && isSlow;
-        looksFar = hasTurns;
-        View view = hasTurns ? shared(position, cursorState) : slab(position);
-        isBlocked = mayLookFar && RetryLookahead.isNeeded(view.records(), held.entities(), cursorState.ahead());
-        return isBlocked && !retryLookahead.isFull(cursorState.ahead()) ? past(view, held, cursorState) : view;
+    Selection select(CursorState<?> cursorState, RetryTracker failing) {
+        long position = cursorState.cursor().position();
+        boolean mayLookAhead = !partitionReader.isPaged() && position >= noLookaheadUntil;
+        timeSliced = mayLookAhead && partitionReader.isTrusted() && hasTenants && isSlow;
+        usedLookahead = timeSliced;
+        Selection selection = timeSliced ? withTenantLookahead(position, cursorState) : slab(position);
+        isBlocked =
+                mayLookAhead && RetryLookahead.isNeeded(selection.records(), failing.entities(), cursorState.ahead());
+        return isBlocked && !retryLookahead.isFull(cursorState.ahead())
+                ? withRetryLookahead(selection, failing, cursorState)
+                : selection;
     }
 
-    private View past(View view, RetryTracker held, CursorState<?> cursorState) {
-        looksFar = true;
-        List<LogRecord> slab = view.records().subList(0, view.slab());
-        List<LogRecord> others = retryLookahead.others(
-                slab, held.entities(), held.waiting(platform.nanoTime()), cursorState.ahead(), slabSizer.records());
+    private Selection withRetryLookahead(Selection selection, RetryTracker failing, CursorState<?> cursorState) {
+        usedLookahead = true;
+        List<LogRecord> slab = selection.records().subList(0, selection.slab());
+        List<LogRecord> others = retryLookahead.scan(
+                slab,
+                failing.entities(),
+                failing.inBackoff(platform.nanoTime()),
+                cursorState.ahead(),
+                slabSizer.records());
         if (others.isEmpty()) {
-            return new View(view.records(), view.slab(), retryLookahead.dueIn(), view.isFar());
+            return new Selection(
+                    selection.records(), selection.slab(), retryLookahead.dueIn(), selection.hasLookahead());
         }
-        hasTurns = false;
+        timeSliced = false;
         List<LogRecord> records = new ArrayList<>(slab);
         records.addAll(others);
-        return new View(records, view.slab(), Optional.empty(), true);
+        return new Selection(records, selection.slab(), Optional.empty(), true);
     }
 
     /** Returns whether entities in backoff fill the batch and the lookahead limit is reached. */
@@ -129,104 +137,104 @@ final class SlabSelector {
      * look ahead for other entities. A new generation uses a limit of one entity: it can wait, and must not go live by
      * parking events that an outage rejected.
      */
-    boolean isTooQuiet(SlabPlan plan, RetryTracker held, boolean isCopy) {
-        int few = isCopy ? 1 : ChildHealth.FEW;
-        return held.entities().size() <= few
+    boolean isTooQuiet(SlabPlan plan, RetryTracker failing, boolean isNewGeneration) {
+        int few = isNewGeneration ? 1 : ChildHealth.MAX_POISON_ENTITIES;
+        return failing.entities().size() <= few
                 && plan.due().stream().map(Due::entityNo).distinct().count() <= few
-                && (partitionReader.isPaged() || held.rulesOutOutage(platform.nanoTime()));
+                && (partitionReader.isPaged() || failing.rulesOutOutage(platform.nanoTime()));
     }
 
-    private View slab(long position) {
-        known = List.of();
+    private Selection slab(long position) {
+        buffer = List.of();
         Log.Slab slab = partitionReader.read(position, slabSizer.records(), slabSizer.bytes());
         hasTenants = hasTenants
                 || slab.records().stream()
                         .anyMatch(one -> !one.event().entity().tenant().equals(EntityRef.DEFAULT_TENANT));
-        if (atOnce > 1 && slab.records().size() >= slabSizer.records()) {
-            readOn(slab.records());
+        if (concurrency > 1 && slab.records().size() >= slabSizer.records()) {
+            prefetch(slab.records());
         }
-        return new View(slab.records(), slab.records().size(), slab.dueIn(), false);
+        return new Selection(slab.records(), slab.records().size(), slab.dueIn(), false);
     }
 
     /**
      * Prefetches the next batch during delivery, because reading would otherwise dominate the time of a concurrent
      * child.
      */
-    private void readOn(List<LogRecord> slab) {
+    private void prefetch(List<LogRecord> slab) {
         long next = slab.get(slab.size() - 1).position() + 1;
         // The next batch may be twice as large.
-        partitionReader.ahead(
+        partitionReader.prefetch(
                 next, Math.min(2 * slabSizer.records(), settings.slabRecords()), slabSizer.bytes(), platform);
     }
 
-    private View shared(long position, CursorState<?> cursorState) {
-        int wanted = Math.min(Math.max(4 * lastTaken, SIGHT), Math.max(1, settings.slabRecords() / 2));
-        List<LogRecord> slab = remembered(position);
+    private Selection withTenantLookahead(long position, CursorState<?> cursorState) {
+        int wanted = Math.min(Math.max(4 * lastTaken, MIN_SELECTION), Math.max(1, settings.slabRecords() / 2));
+        List<LogRecord> slab = buffered(position);
         if (slab.size() < wanted) {
             Log.Slab read = partitionReader.read(position, Math.max(wanted, slabSizer.records()), slabSizer.bytes());
             slab = read.records();
-            known = slab;
+            buffer = slab;
             if (slab.isEmpty()) {
-                return new View(slab, 0, read.dueIn(), true);
+                return new Selection(slab, 0, read.dueIn(), true);
             }
         }
         List<LogRecord> records = new ArrayList<>(slab.subList(0, Math.min(wanted, slab.size())));
         int own = records.size();
-        records.addAll(tenantLookahead.behind(position, records.get(own - 1).position() + 1, cursorState.ahead()));
-        return new View(records, own, Optional.empty(), true);
+        records.addAll(
+                tenantLookahead.beyondBatch(position, records.get(own - 1).position() + 1, cursorState.ahead()));
+        return new Selection(records, own, Optional.empty(), true);
     }
 
     /**
      * Splits the plan into chunks to deliver in sequence. Entities that failed before come last: they may fail slowly,
      * and only the success of others shows whether they are at fault.
      *
-     * @param held the entities in retry backoff
+     * @param failing the entities in retry backoff
      */
-    Iterator<List<Due>> shares(SlabPlanner slabPlanner, Set<Long> held) {
+    Iterator<List<Due>> chunks(SlabPlanner slabPlanner, Set<Long> failing) {
         SlabPlan plan = slabPlanner.plan();
-        if (!hasTurns) {
+        if (!timeSliced) {
             return Stream.of(false, true)
                     .map(again -> plan.due().stream()
-                            .filter(one -> held.contains(one.entityNo()) == again)
+                            .filter(one -> failing.contains(one.entityNo()) == again)
                             .toList())
                     .filter(some -> !some.isEmpty())
-                    .flatMap(some -> TenantInterleaver.shares(some).stream())
+                    .flatMap(some -> TenantInterleaver.chunks(some).stream())
                     .iterator();
         }
-        return new TimeSlice(order(plan), callSizer, besides, rest -> withNewcomers(rest, slabPlanner), platform);
+        return new TimeSlice(order(plan), callSizer, overheadNanos, rest -> withArrivals(rest, slabPlanner), platform);
     }
 
     private List<Due> order(SlabPlan plan) {
-        return TenantInterleaver.order(plan.left(), tenantLookahead.crowd());
+        return TenantInterleaver.order(plan.unsettled(), tenantLookahead.noisyTenants());
     }
 
     /** Merges newly arrived records into {@code rest}. Returns the same list if there are none. */
-    private List<Due> withNewcomers(List<Due> rest, SlabPlanner slabPlanner) {
-        if (!slabPlanner.isWhole()) {
+    private List<Due> withArrivals(List<Due> rest, SlabPlanner slabPlanner) {
+        if (!slabPlanner.isFullyFiltered()) {
             return rest;
         }
-        List<LogRecord> newcomers =
-                tenantLookahead.newcomers(TenantInterleaver.tenant(rest.get(0)), slabPlanner.ahead());
-        if (newcomers.isEmpty()) {
+        List<LogRecord> arrivals = tenantLookahead.arrivals(TenantInterleaver.tenant(rest.get(0)), slabPlanner.ahead());
+        if (arrivals.isEmpty()) {
             return rest;
         }
-        return slabPlanner.add(newcomers) ? order(slabPlanner.plan()) : List.of();
+        return slabPlanner.add(arrivals) ? order(slabPlanner.plan()) : List.of();
     }
 
     /** Records that a step took {@code nanos} in total. */
-    void took(View view, DeliveryAttempt<?> deliveryAttempt, long nanos) {
-        slabSizer.took(view.isFar() ? deliveryAttempt.handed() : view.slab(), nanos);
-        lastTaken = deliveryAttempt.handed();
-        besides = Math.min(nanos - deliveryAttempt.worked(), STALLED);
+    void took(Selection selection, DeliveryAttempt<?> deliveryAttempt, long nanos) {
+        slabSizer.took(selection.hasLookahead() ? deliveryAttempt.deliveredCount() : selection.slab(), nanos);
+        lastTaken = deliveryAttempt.deliveredCount();
+        overheadNanos = Math.min(nanos - deliveryAttempt.deliveryNanos(), MAX_OVERHEAD_NANOS);
         if (lastTaken > 0) {
-            isSlow = deliveryAttempt.worked() / lastTaken * settings.slabRecords() > NOTICED;
+            isSlow = deliveryAttempt.deliveryNanos() / lastTaken * settings.slabRecords() > SLOW_BATCH_NANOS;
         }
     }
 
     /** Returns the remainder of the last read, so that short time slices do not read the same records again. */
-    private List<LogRecord> remembered(long position) {
-        long passed = known.isEmpty() ? 0 : position - known.get(0).position();
-        return passed < 0 || passed >= known.size() ? List.of() : known.subList((int) passed, known.size());
+    private List<LogRecord> buffered(long position) {
+        long passed = buffer.isEmpty() ? 0 : position - buffer.get(0).position();
+        return passed < 0 || passed >= buffer.size() ? List.of() : buffer.subList((int) passed, buffer.size());
     }
 
     /**
@@ -234,17 +242,17 @@ final class SlabSelector {
      *
      * @return whether the last selection used lookahead
      */
-    boolean narrow(long position) {
-        narrowUntil =
-                Math.max(position, Math.max(tenantLookahead.seen(), retryLookahead.seen())) + settings.slabRecords();
-        return looksFar;
+    boolean suspendLookahead(long position) {
+        noLookaheadUntil = Math.max(position, Math.max(tenantLookahead.scannedTo(), retryLookahead.scannedTo()))
+                + settings.slabRecords();
+        return usedLookahead;
     }
 
     /** Discards buffered records and lookahead progress. */
-    void forget() {
-        known = List.of();
-        tenantLookahead.forget();
-        retryLookahead.forget();
-        partitionReader.forget();
+    void reset() {
+        buffer = List.of();
+        tenantLookahead.reset();
+        retryLookahead.reset();
+        partitionReader.reset();
     }
 }

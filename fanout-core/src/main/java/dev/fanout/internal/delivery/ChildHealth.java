@@ -11,43 +11,43 @@ import java.util.Set;
 public final class ChildHealth {
 
     /** Up to this many entities may all be poison. More that fail while nothing succeeds are treated as an outage. */
-    public static final int FEW = 8;
+    public static final int MAX_POISON_ENTITIES = 8;
 
-    /** The entities that have failed since the last success, up to one more than {@link #FEW}. */
+    /** The entities that have failed since the last success, up to one more than {@link #MAX_POISON_ENTITIES}. */
     private final Set<Long> failing = new HashSet<>();
 
     private long lastJoined;
-    private long proven;
-    private long alarms;
+    private long recoveredThrough;
+    private long failureSequence;
     private boolean suspect;
 
     /** Creates a tracker with no recorded calls. */
     public ChildHealth() {}
 
     /** Records the first failure of an entity, and returns the failure's sequence number. */
-    synchronized long alarm() {
-        return ++alarms;
+    synchronized long nextFailureSequence() {
+        return ++failureSequence;
     }
 
     /** Returns the sequence number of the latest first failure. */
-    synchronized long alarms() {
-        return alarms;
+    synchronized long failureSequence() {
+        return failureSequence;
     }
 
     /**
      * Records a successful call. It proves recovery only from failures that preceded its start.
      *
-     * @param alarmsBefore the value of {@link #alarms()} when the call began
+     * @param sequenceAtStart the value of {@link #failureSequence()} when the call began
      */
-    synchronized void succeeded(long alarmsBefore) {
-        proven = Math.max(proven, alarmsBefore);
+    synchronized void succeeded(long sequenceAtStart) {
+        recoveredThrough = Math.max(recoveredThrough, sequenceAtStart);
         suspect = false;
         failing.clear();
     }
 
     /** Records a failure of an entity. */
     synchronized void failed(long entity, long now) {
-        if (failing.size() <= FEW && failing.add(entity)) {
+        if (failing.size() <= MAX_POISON_ENTITIES && failing.add(entity)) {
             lastJoined = now;
         }
     }
@@ -55,7 +55,7 @@ public final class ChildHealth {
     /** Records that an entity is no longer retried, although it did not succeed. */
     synchronized void dropped(long entity) {
         // An overflowed set does not know all its members, so only a success may shrink it.
-        if (failing.size() <= FEW) {
+        if (failing.size() <= MAX_POISON_ENTITIES) {
             failing.remove(entity);
         }
     }
@@ -66,11 +66,11 @@ public final class ChildHealth {
     }
 
     /**
-     * Returns whether at most {@link #FEW} entities fail and none was added for {@code nanos}. An outage would keep
+     * Returns whether at most {@link #MAX_POISON_ENTITIES} entities fail and none was added for {@code nanos}. An outage would keep
      * adding entities.
      */
     synchronized boolean isConfinedFor(long nanos, long now) {
-        return failing.size() <= FEW && now - lastJoined >= nanos;
+        return failing.size() <= MAX_POISON_ENTITIES && now - lastJoined >= nanos;
     }
 
     /** Returns whether a new entity has failed and nothing has succeeded since. */
@@ -79,19 +79,19 @@ public final class ChildHealth {
     }
 
     /** Returns whether a call that began after the given failure has succeeded. */
-    synchronized boolean hasWorkedSince(long alarm) {
-        return proven >= alarm;
+    synchronized boolean hasWorkedSince(long firstFailure) {
+        return recoveredThrough >= firstFailure;
     }
 
     /**
      * Judges a failure, and marks the target as suspect if nothing has succeeded since the event first failed.
      *
-     * @param alarm the sequence number of the event's first failure
+     * @param firstFailure the sequence number of the event's first failure
      * @return whether the event is at fault: a call has succeeded since its first failure, and no new entity failed
      *     after that
      */
-    synchronized boolean isAtFault(long alarm) {
-        suspect |= !hasWorkedSince(alarm);
+    synchronized boolean isAtFault(long firstFailure) {
+        suspect |= !hasWorkedSince(firstFailure);
         return !suspect;
     }
 }

@@ -39,7 +39,7 @@ public final class CursorState<T> {
     private final GateCache gates;
     private final Map<Long, Disposition> ahead = new HashMap<>();
 
-    private int memory;
+    private int invalidations;
     private @Nullable Cursor at;
     private volatile long position;
 
@@ -52,7 +52,7 @@ public final class CursorState<T> {
     }
 
     /** Returns the cursor, loading it if necessary. */
-    public Cursor at() {
+    public Cursor cursor() {
         Cursor known = at;
         if (known == null) {
             known = cursors.cursor(attachment, partition);
@@ -112,14 +112,14 @@ public final class CursorState<T> {
      * @param forwarded the records to publish to a child stream
      * @param last the last record that the checkpoint settles
      */
-    public Advance step(
+    public Advance checkpoint(
             long to,
             Counts counts,
             Map<Long, Long> newer,
             Parking parking,
             List<Forward> forwarded,
             Optional<LogRecord> last) {
-        Cursor from = at();
+        Cursor from = cursor();
         Map<Long, Long> passed = new HashMap<>();
         gates.known(newer.keySet()).forEach((entity, gate) -> {
             if (gate.version() > 0) {
@@ -130,14 +130,14 @@ public final class CursorState<T> {
                 lease, attachment, partition, from, from.next(to, counts), newer, passed, parking, forwarded, last);
     }
 
-    /** Returns a counter that {@link #forget} increments, so that dependent caches can invalidate themselves. */
-    public int memory() {
-        return memory;
+    /** Returns a counter that {@link #invalidate} increments, so that dependent caches can invalidate themselves. */
+    public int invalidations() {
+        return invalidations;
     }
 
     /** Builds a checkpoint that does not move the cursor, to fence other writes. */
-    public Advance standing() {
-        return step(at().position(), Counts.NONE, Map.of(), Parking.NONE, List.of(), Optional.empty());
+    public Advance emptyCheckpoint() {
+        return checkpoint(cursor().position(), Counts.NONE, Map.of(), Parking.NONE, List.of(), Optional.empty());
     }
 
     /** Writes a checkpoint and updates the cached state. */
@@ -154,19 +154,19 @@ public final class CursorState<T> {
         try {
             cursors.advance(step);
         } catch (FencedException stale) {
-            note(step.gates(), stale);
+            recordDelivered(step.gates(), stale);
             throw stale;
         }
     }
 
-    private void note(Map<Long, Long> delivered, FencedException stale) {
+    private void recordDelivered(Map<Long, Long> delivered, FencedException stale) {
         try {
             if (!delivered.isEmpty()) {
                 cursors.delivered(attachment, delivered);
             }
-        } catch (FanoutException unsaid) {
+        } catch (FanoutException failure) {
             // Redelivered events then count as new, as after any lost lease.
-            stale.addSuppressed(unsaid);
+            stale.addSuppressed(failure);
         }
     }
 
@@ -176,14 +176,14 @@ public final class CursorState<T> {
         position = step.to().position();
         ahead.keySet().removeIf(settled -> settled < position);
         gates.applied(step.gates());
-        gates.changed(step.parking().blocked().stream().map(Blocked::entityNo).toList());
-        gates.changed(step.parking().parked().stream().map(Aside::entityNo).toList());
-        gates.changed(step.parking().freed().stream().map(Freed::entityNo).toList());
+        gates.evict(step.parking().blocked().stream().map(Blocked::entityNo).toList());
+        gates.evict(step.parking().parked().stream().map(Aside::entityNo).toList());
+        gates.evict(step.parking().freed().stream().map(Freed::entityNo).toList());
     }
 
     /** Trims the gate cache after a step, given the number of cursors that share the node's memory. */
-    public void rest(int cursors) {
-        gates.rest(cursors);
+    public void trimCache(int cursors) {
+        gates.trim(cursors);
     }
 
     /** Reloads the cursor and drops the cached gates. Returns whether the stored cursor equals the cached one. */
@@ -202,8 +202,8 @@ public final class CursorState<T> {
     }
 
     /** Drops all cached state, including the records settled ahead of the cursor. */
-    public void forget() {
-        memory++;
+    public void invalidate() {
+        invalidations++;
         reload();
         ahead.clear();
     }

@@ -25,7 +25,7 @@ public interface Delivery<T> {
      * @return the events of each call, with its result
      * @throws Exception if a checkpoint could not be written; no part of it is then stored
      */
-    List<Handed> hand(SlabPlan plan, List<Due> events, Checkpointer checkpointer) throws Exception;
+    List<CallResult> deliver(SlabPlan plan, List<Due> events, Checkpointer checkpointer) throws Exception;
 
     /**
      * Does a bounded amount of background work between the cursor's steps.
@@ -33,12 +33,12 @@ public interface Delivery<T> {
      * @return when to call again
      * @throws Exception if a checkpoint could not be written; no part of it is then stored
      */
-    default NextStep aside() throws Exception {
+    default NextStep runBackgroundWork() throws Exception {
         return NextStep.ON_SIGNAL;
     }
 
     /** Creates, for each partition, a delivery that needs access to the cursor's state. */
-    interface Maker {
+    interface Factory {
 
         <T> Delivery<T> make(
                 ChildFilter childFilter,
@@ -49,7 +49,7 @@ public interface Delivery<T> {
     }
 
     /** The events of one call, and its result. */
-    record Handed(List<Due> events, DeliveryResult deliveryResult) {}
+    record CallResult(List<Due> events, DeliveryResult deliveryResult) {}
 
     /**
      * Returns the delivery for a child stream. It acknowledges every event, because the checkpoint itself publishes
@@ -60,7 +60,7 @@ public interface Delivery<T> {
             DeliveryResult deliveryResult = new DeliveryResult(
                     events.stream().map(event -> Outcome.applied()).toList(), false);
             plan.settle(events, deliveryResult.outcomes());
-            return List.of(new Handed(events, deliveryResult));
+            return List.of(new CallResult(events, deliveryResult));
         };
     }
 

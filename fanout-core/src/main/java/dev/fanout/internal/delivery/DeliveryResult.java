@@ -13,29 +13,29 @@ import org.jspecify.annotations.Nullable;
  * The result of one call to a projection.
  *
  * @param outcomes the outcomes up to and including the first that is not an acknowledgement
- * @param whole whether the call failed as a whole, so that the failure cannot be attributed to one event
+ * @param failedAsWhole whether the call failed as a whole, so that the failure cannot be attributed to one event
  */
-public record DeliveryResult(List<Outcome> outcomes, boolean whole) {
+public record DeliveryResult(List<Outcome> outcomes, boolean failedAsWhole) {
 
     /**
      * Minimum pause after {@code Outcome.Retry}, so that a struggling target is not called thousands of times a second.
      */
-    private static final Duration LEFT_ALONE = Duration.ofMillis(10);
+    private static final Duration MIN_RETRY_PAUSE = Duration.ofMillis(10);
 
     /** Validates the outcomes that a call returned. A missing outcome is a failure of that event. */
-    static DeliveryResult of(List<Event> handed, @Nullable List<Outcome> answered) {
-        List<Outcome> outcomes = answered == null ? List.of() : answered;
-        for (int i = 0; i < handed.size(); i++) {
+    static DeliveryResult of(List<Event> events, @Nullable List<Outcome> returned) {
+        List<Outcome> outcomes = returned == null ? List.of() : returned;
+        for (int i = 0; i < events.size(); i++) {
             Outcome outcome = i < outcomes.size() ? outcomes.get(i) : null;
             if (outcome == null) {
                 return new DeliveryResult(
-                        with(outcomes.subList(0, i), unanswered(handed.get(i), outcomes.size())), false);
+                        with(outcomes.subList(0, i), missingOutcome(events.get(i), outcomes.size())), false);
             }
             if (!outcome.acknowledged()) {
                 return new DeliveryResult(List.copyOf(outcomes.subList(0, i + 1)), false);
             }
         }
-        return new DeliveryResult(List.copyOf(outcomes.subList(0, handed.size())), false);
+        return new DeliveryResult(List.copyOf(outcomes.subList(0, events.size())), false);
     }
 
     /** Returns the result of a call that failed as a whole. */
@@ -44,8 +44,8 @@ public record DeliveryResult(List<Outcome> outcomes, boolean whole) {
     }
 
     /** Returns a copy with another cause of failure. */
-    DeliveryResult because(Throwable cause) {
-        return new DeliveryResult(with(outcomes.subList(0, acknowledged()), Outcome.failed(cause)), whole);
+    DeliveryResult withCause(Throwable cause) {
+        return new DeliveryResult(with(outcomes.subList(0, acknowledged()), Outcome.failed(cause)), failedAsWhole);
     }
 
     /** Returns the number of acknowledged events. */
@@ -60,23 +60,23 @@ public record DeliveryResult(List<Outcome> outcomes, boolean whole) {
     }
 
     /** Returns whether an outcome pauses the whole partition, without counting an attempt against the event. */
-    public static boolean isForAll(@Nullable Outcome refusal) {
+    public static boolean pausesPartition(@Nullable Outcome refusal) {
         return refusal instanceof Outcome.Retry || refusal instanceof Outcome.Unknown;
     }
 
     /** Returns the pause that a projection requested, but at least 10 ms. */
     public static Duration pause(Outcome.Retry retry) {
-        return retry.after().compareTo(LEFT_ALONE) < 0 ? LEFT_ALONE : retry.after();
+        return retry.after().compareTo(MIN_RETRY_PAUSE) < 0 ? MIN_RETRY_PAUSE : retry.after();
     }
 
     /** Returns whether a retry is pointless: the projection asked to park the event, or cannot decode it. */
-    static boolean isHopeless(Outcome refusal) {
+    static boolean isPermanent(Outcome refusal) {
         return refusal instanceof Outcome.Park
                 || (refusal instanceof Outcome.Failed failed && Throwables.isUnreadable(failed.cause()));
     }
 
     /** Describes a failure for operators. */
-    public static String why(Outcome refusal) {
+    public static String describe(Outcome refusal) {
         if (refusal instanceof Outcome.Park park) {
             return park.why();
         }
@@ -92,8 +92,8 @@ public record DeliveryResult(List<Outcome> outcomes, boolean whole) {
         return List.copyOf(all);
     }
 
-    private static Outcome unanswered(Event event, int answers) {
-        return Outcome.failed(new IllegalStateException("the projection returned " + answers
+    private static Outcome missingOutcome(Event event, int outcomeCount) {
+        return Outcome.failed(new IllegalStateException("the projection returned " + outcomeCount
                 + " outcome(s) and none for event " + event.id() + ": return one outcome for each event, or throw"));
     }
 }

@@ -4,7 +4,7 @@ package dev.fanout.internal.delivery;
 import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import dev.fanout.internal.delivery.Delivery.Handed;
+import dev.fanout.internal.delivery.Delivery.CallResult;
 import dev.fanout.internal.delivery.SlabPlan.Due;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.spi.Platform;
@@ -37,63 +37,63 @@ public record ExternalDelivery<T>(
         implements Delivery<T> {
 
     @Override
-    public List<Handed> hand(SlabPlan plan, List<Due> events, Checkpointer checkpointer) {
-        List<Handed> handed = concurrency == 1 ? together(events) : byEntity(events);
-        handed.forEach(
+    public List<CallResult> deliver(SlabPlan plan, List<Due> events, Checkpointer checkpointer) {
+        List<CallResult> results = concurrency == 1 ? together(events) : byEntity(events);
+        results.forEach(
                 group -> plan.settle(group.events(), group.deliveryResult().outcomes()));
-        return handed;
+        return results;
     }
 
-    private List<Handed> together(List<Due> events) {
+    private List<CallResult> together(List<Due> events) {
         long begun = platform.nanoTime();
-        Handed all = call(events);
-        return all.deliveryResult().whole() && events.size() > 1 && SlabPlan.isOneEntity(events)
-                ? oneByOne(events, Deadline.forParts(begun, platform.nanoTime()))
+        CallResult all = call(events);
+        return all.deliveryResult().failedAsWhole() && events.size() > 1 && SlabPlan.isOneEntity(events)
+                ? oneByOne(events, Deadline.forSplitRetry(begun, platform.nanoTime()))
                 : List.of(all);
     }
 
     /** Delivers events singly, to find the one that fails. */
-    private List<Handed> oneByOne(List<Due> events, Deadline time) {
-        List<Handed> handed = new ArrayList<>();
+    private List<CallResult> oneByOne(List<Due> events, Deadline time) {
+        List<CallResult> results = new ArrayList<>();
         for (int i = 0; i < events.size() && owned.getAsBoolean(); i++) {
-            Handed one = call(events.subList(i, i + 1));
-            handed.add(one);
-            if (one.deliveryResult().refusal() != null || time.isOver(platform.nanoTime())) {
+            CallResult one = call(events.subList(i, i + 1));
+            results.add(one);
+            if (one.deliveryResult().refusal() != null || time.isExpired(platform.nanoTime())) {
                 break;
             }
         }
-        return handed;
+        return results;
     }
 
-    private List<Handed> byEntity(List<Due> events) {
-        Queue<Handed> handed = new ConcurrentLinkedQueue<>();
+    private List<CallResult> byEntity(List<Due> events) {
+        Queue<CallResult> results = new ConcurrentLinkedQueue<>();
         AtomicBoolean stopped = new AtomicBoolean();
         List<Runnable> calls = new ArrayList<>();
         for (List<Due> entity : longestFirst(SlabPlan.byEntity(events))) {
             calls.add(() -> {
                 if (!stopped.get() && owned.getAsBoolean()) {
-                    List<Handed> groups = together(entity);
-                    handed.addAll(groups);
+                    List<CallResult> groups = together(entity);
+                    results.addAll(groups);
                     stopped.compareAndSet(false, groups.stream().anyMatch(ExternalDelivery::stopsOthers));
                 }
             });
         }
         platform.executeAll(calls, concurrency);
-        return List.copyOf(handed);
+        return List.copyOf(results);
     }
 
     /**
      * Returns whether the target asked for a pause or timed out. After a timeout, every further call might take as
      * long.
      */
-    private static boolean stopsOthers(Handed group) {
+    private static boolean stopsOthers(CallResult group) {
         Outcome refusal = group.deliveryResult().refusal();
-        return DeliveryResult.isForAll(refusal)
+        return DeliveryResult.pausesPartition(refusal)
                 || (refusal instanceof Outcome.Failed failed && failed.cause() instanceof HandlerTimeoutException);
     }
 
-    private Handed call(List<Due> events) {
-        return new Handed(events, projectionInvoker.call(Delivery.eventsOf(events), projection::apply));
+    private CallResult call(List<Due> events) {
+        return new CallResult(events, projectionInvoker.call(Delivery.eventsOf(events), projection::apply));
     }
 
     /** Sorts entities by event count, descending, so that no long call runs alone at the end. */

@@ -21,30 +21,30 @@ import java.util.function.Supplier;
 public final class FilterRunner {
 
     private final ChildFilter childFilter;
-    private final Supplier<ChildFilter> way;
+    private final Supplier<ChildFilter> pathFilter;
     private final ProjectionInvoker projectionInvoker;
     private final boolean ofHistory;
 
     /**
      * Creates the filter runner of a partition.
      *
-     * @param way supplies all filters on the delivery path, for records that a rebuild parked and that did not pass the
+     * @param pathFilter supplies all filters on the delivery path, for records that a rebuild parked and that did not pass the
      *     parents
      * @param ofHistory whether the records come from a rebuild
      */
     public FilterRunner(
             ChildFilter childFilter,
-            Supplier<ChildFilter> way,
+            Supplier<ChildFilter> pathFilter,
             ProjectionInvoker projectionInvoker,
             boolean ofHistory) {
         this.childFilter = childFilter;
-        this.way = way;
+        this.pathFilter = pathFilter;
         this.projectionInvoker = projectionInvoker;
         this.ofHistory = ofHistory;
     }
 
     /** A record for which the filter failed, with its index in the input. */
-    public record Failed(int index, LogRecord record, Outcome refusal) {}
+    public record FilterFailure(int index, LogRecord record, Outcome refusal) {}
 
     /**
      * The result of filtering.
@@ -53,14 +53,14 @@ public final class FilterRunner {
      *     take as long, and shutdown or a lost lease must not wait for them all
      * @param failures the filter's failures, at most one per entity
      */
-    public record Sifted(List<LogRecord> examined, List<Failed> failures) {}
+    public record FilterResult(List<LogRecord> examined, List<FilterFailure> failures) {}
 
     /**
      * Returns whether events behind a parked one are filtered only on requeue. False for a history, which contains
      * events that would never have reached the child.
      */
     public boolean defersParked() {
-        return !childFilter.isAll() && !ofHistory;
+        return !childFilter.acceptsAll() && !ofHistory;
     }
 
     /**
@@ -68,35 +68,35 @@ public final class FilterRunner {
      *
      * @param records records with consecutive positions
      * @param settled the settled records to skip, by position; this method adds the rejected ones
-     * @param still the entities whose records to skip
+     * @param deferred the entities whose records to skip
      */
-    public Sifted sift(List<LogRecord> records, Map<Long, Disposition> settled, Set<Long> still) {
-        if (childFilter.isAll() && records.stream().noneMatch(FilterRunner::isLeftByRebuild)) {
-            return new Sifted(records, List.of());
+    public FilterResult filter(List<LogRecord> records, Map<Long, Disposition> settled, Set<Long> deferred) {
+        if (childFilter.acceptsAll() && records.stream().noneMatch(FilterRunner::isLeftByRebuild)) {
+            return new FilterResult(records, List.of());
         }
-        Set<Long> leftAlone = new HashSet<>(still);
-        List<Failed> failures = new ArrayList<>();
+        Set<Long> skipped = new HashSet<>(deferred);
+        List<FilterFailure> failures = new ArrayList<>();
         try (CallWatchdog callWatchdog = projectionInvoker.callWatchdog()) {
             for (int i = 0; i < records.size(); i++) {
                 LogRecord record = records.get(i);
-                if (settled.containsKey(record.position()) || leftAlone.contains(record.entityNo())) {
+                if (settled.containsKey(record.position()) || skipped.contains(record.entityNo())) {
                     continue;
                 }
                 try {
-                    ChildFilter filter = isLeftByRebuild(record) ? way.get() : childFilter;
+                    ChildFilter filter = isLeftByRebuild(record) ? pathFilter.get() : childFilter;
                     if (!filter.test(record.event(), callWatchdog)) {
                         settled.put(record.position(), Disposition.FILTERED);
                     }
                 } catch (Throwable failure) {
-                    leftAlone.add(record.entityNo());
-                    failures.add(new Failed(i, record, Outcome.failed(failure)));
+                    skipped.add(record.entityNo());
+                    failures.add(new FilterFailure(i, record, Outcome.failed(failure)));
                     if (failure instanceof HandlerTimeoutException) {
-                        return new Sifted(records.subList(0, i + 1), failures);
+                        return new FilterResult(records.subList(0, i + 1), failures);
                     }
                 }
             }
         }
-        return new Sifted(records, failures);
+        return new FilterResult(records, failures);
     }
 
     private static boolean isLeftByRebuild(LogRecord record) {

@@ -16,15 +16,15 @@ import java.util.function.Function;
  */
 final class GateCache {
 
-    private static final int LEAST = 8_192;
+    private static final int MIN_CAPACITY = 8_192;
 
     /** Approximate size of an entry. */
-    private static final int BYTES = 100;
+    private static final int ENTRY_BYTES = 100;
 
-    private static final long OF_A_NODE = Runtime.getRuntime().maxMemory() / 8 / BYTES;
+    private static final long ENTRIES_PER_NODE = Runtime.getRuntime().maxMemory() / 8 / ENTRY_BYTES;
 
     /** Minimum number of entries to retain between steps; enough for a quiet cursor. */
-    private static final int FEWEST = 64;
+    private static final int MIN_RETAINED = 64;
 
     private final int capacity;
 
@@ -44,7 +44,7 @@ final class GateCache {
      *     gates
      */
     GateCache(int slab) {
-        this.capacity = (int) Math.max(LEAST, Math.min(2L * slab, Integer.MAX_VALUE));
+        this.capacity = (int) Math.max(MIN_CAPACITY, Math.min(2L * slab, Integer.MAX_VALUE));
     }
 
     /** Returns the cached gates of the given entities. */
@@ -81,13 +81,13 @@ final class GateCache {
     }
 
     /** Evicts entities that were parked or released. */
-    void changed(Collection<Long> entities) {
+    void evict(Collection<Long> entities) {
         entities.forEach(gates::remove);
     }
 
     /** Trims the cache to this cursor's share of the node's memory. */
-    void rest(int cursors) {
-        long share = Math.max(FEWEST, OF_A_NODE / Math.max(1, cursors));
+    void trim(int cursors) {
+        long share = Math.max(MIN_RETAINED, ENTRIES_PER_NODE / Math.max(1, cursors));
         Iterator<Long> oldest = gates.keySet().iterator();
         for (long tooMany = gates.size() - share; tooMany > 0; tooMany--) {
             oldest.next();

@@ -19,14 +19,14 @@ public final class ProjectionInvoker {
 
     private final Platform platform;
     private final Duration timeout;
-    private final HangListener cursorReporter;
+    private final HangListener hangListener;
     private final int incarnation;
 
     /** Creates the invoker of a partition. Delivered events carry the given database incarnation. */
-    public ProjectionInvoker(Platform platform, Duration timeout, HangListener cursorReporter, int incarnation) {
+    public ProjectionInvoker(Platform platform, Duration timeout, HangListener hangListener, int incarnation) {
         this.platform = platform;
         this.timeout = timeout;
-        this.cursorReporter = cursorReporter;
+        this.hangListener = hangListener;
         this.incarnation = incarnation;
     }
 
@@ -51,18 +51,18 @@ public final class ProjectionInvoker {
     /**
      * Calls the projection on the current thread.
      *
-     * @param patience supplies how much longer the call's transaction may stay idle; invoked from other threads
+     * @param idleTimeLeft supplies how much longer the call's transaction may stay idle; invoked from other threads
      */
-    DeliveryResult call(List<Event> events, Call projection, Supplier<Duration> patience) {
-        try (CallWatchdog callWatchdog = new CallWatchdog(platform, timeout, patience, cursorReporter)) {
+    DeliveryResult call(List<Event> events, Call projection, Supplier<Duration> idleTimeLeft) {
+        try (CallWatchdog callWatchdog = new CallWatchdog(platform, timeout, idleTimeLeft, hangListener)) {
             callWatchdog.begin();
             try {
                 DeliveryResult deliveryResult = DeliveryResult.of(events, projection.apply(delivered(events)));
                 return callWatchdog.end() && deliveryResult.refusal() != null
-                        ? deliveryResult.because(callWatchdog.late(null))
+                        ? deliveryResult.withCause(callWatchdog.timeoutException(null))
                         : deliveryResult;
             } catch (Throwable failure) {
-                return DeliveryResult.failed(callWatchdog.end() ? callWatchdog.late(failure) : failure);
+                return DeliveryResult.failed(callWatchdog.end() ? callWatchdog.timeoutException(failure) : failure);
             }
         }
     }
@@ -75,6 +75,6 @@ public final class ProjectionInvoker {
 
     /** Returns a watchdog for other calls to user code on the current thread. */
     public CallWatchdog callWatchdog() {
-        return new CallWatchdog(platform, timeout, () -> CallWatchdog.FOREVER, cursorReporter);
+        return new CallWatchdog(platform, timeout, () -> CallWatchdog.FOREVER, hangListener);
     }
 }

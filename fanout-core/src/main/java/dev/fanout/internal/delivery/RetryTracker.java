@@ -29,15 +29,15 @@ public final class RetryTracker {
     private final ChildHealth childHealth;
     private final Settings settings;
     private final Backoff backoff;
-    private final Map<Long, Failing> failing = new HashMap<>();
+    private final Map<Long, RetryState> failing = new HashMap<>();
 
     /**
      * The retry state of an entity. MUST NOT reference the record: in an outage ever more entities fail, and their
      * payloads would exceed the {@link MemoryBudget}.
      */
-    private static final class Failing {
+    private static final class RetryState {
         private final long since;
-        private final long alarm;
+        private final long firstFailure;
         private long position;
         private int attempts;
         private int faults = 1;
@@ -45,9 +45,9 @@ public final class RetryTracker {
         private long retryAt;
         private Outcome refusal;
 
-        Failing(long now, long alarm, Outcome refusal) {
+        RetryState(long now, long firstFailure, Outcome refusal) {
             this.since = now;
-            this.alarm = alarm;
+            this.firstFailure = firstFailure;
             this.refusal = refusal;
         }
     }
@@ -62,7 +62,8 @@ public final class RetryTracker {
     public record Poison(LogRecord record, int attempts, Outcome refusal) {
 
         public Blocked blocked() {
-            return new Blocked(record.entityNo(), record.event().version(), DeliveryResult.why(refusal), attempts, 0);
+            return new Blocked(
+                    record.entityNo(), record.event().version(), DeliveryResult.describe(refusal), attempts, 0);
         }
     }
 
@@ -74,7 +75,7 @@ public final class RetryTracker {
     }
 
     /** Returns the entities whose backoff has not expired. */
-    public Set<Long> waiting(long now) {
+    public Set<Long> inBackoff(long now) {
         return failing.entrySet().stream()
                 .filter(one -> one.getValue().retryAt - now > 0)
                 .map(Map.Entry::getKey)
@@ -90,7 +91,7 @@ public final class RetryTracker {
      * Drops the entities whose failed event is behind the cursor or settled. Such an event has expired, or the filter
      * now rejects it, so it is no evidence that the target is up.
      */
-    public void passed(long position, Map<Long, Disposition> settled) {
+    public void dropSettled(long position, Map<Long, Disposition> settled) {
         failing.entrySet().stream()
                 .filter(one -> one.getValue().position < position || settled.containsKey(one.getValue().position))
                 .map(Map.Entry::getKey)
@@ -101,26 +102,26 @@ public final class RetryTracker {
     /** Records a failure, and returns the number of attempts so far. */
     public int failed(LogRecord record, Outcome refusal, long now) {
         // For a latest-only child, the failing event may change between attempts.
-        Failing known =
-                failing.computeIfAbsent(record.entityNo(), first -> new Failing(now, childHealth.alarm(), refusal));
+        RetryState known = failing.computeIfAbsent(
+                record.entityNo(), first -> new RetryState(now, childHealth.nextFailureSequence(), refusal));
         known.position = record.position();
         known.attempts++;
         childHealth.failed(record.entityNo(), now);
-        known.faults += childHealth.isAtFault(known.alarm) ? 1 : 0;
+        known.faults += childHealth.isAtFault(known.firstFailure) ? 1 : 0;
         known.refusal = refusal;
         known.triedAt = now;
-        known.retryAt = now + backoff.pause(known.attempts).toNanos();
+        known.retryAt = now + backoff.delay(known.attempts).toNanos();
         return known.attempts;
     }
 
     /** Returns the value to read before a call and pass to {@link #succeeded}. */
-    public long alarms() {
-        return childHealth.alarms();
+    public long failureSequence() {
+        return childHealth.failureSequence();
     }
 
-    /** Records that an entity succeeded, in a call that began when {@link #alarms()} was {@code alarmsBefore}. */
-    public void succeeded(long entity, long alarmsBefore) {
-        childHealth.succeeded(alarmsBefore);
+    /** Records that an entity succeeded, in a call that began when {@link #failureSequence()} was {@code alarmsBefore}. */
+    public void succeeded(long entity, long sequenceAtStart) {
+        childHealth.succeeded(sequenceAtStart);
         failing.remove(entity);
     }
 
@@ -135,13 +136,13 @@ public final class RetryTracker {
      * Removes and returns the entities that failed in this step and should be parked.
      *
      * @param since the start of the step, in monotonic nanoseconds
-     * @param alone whether there was nothing else to deliver, so that nothing else could succeed
-     * @param cramped whether nothing else can be delivered until one of them is parked
+     * @param noOtherTraffic whether there was nothing else to deliver, so that nothing else could succeed
+     * @param lookaheadFull whether nothing else can be delivered until one of them is parked
      */
-    public List<Poison> takePoison(SlabPlan plan, long since, long now, boolean alone, boolean cramped) {
+    public List<Poison> takePoison(SlabPlan plan, long since, long now, boolean noOtherTraffic, boolean lookaheadFull) {
         List<Poison> poison = new ArrayList<>();
         failing.values().removeIf(one -> {
-            if (one.triedAt - since < 0 || !isPoison(one, now, alone, cramped)) {
+            if (one.triedAt - since < 0 || !isPoison(one, now, noOtherTraffic, lookaheadFull)) {
                 return false;
             }
             Optional<LogRecord> record = plan.recordAt(one.position);
@@ -164,19 +165,19 @@ public final class RetryTracker {
     }
 
     /** Removes an entity if it should be parked, and returns whether it did. */
-    public boolean takeIfPoison(long entity, long now, boolean alone) {
-        Failing one = failing.get(entity);
-        return one != null && isPoison(one, now, alone, false) && failing.remove(entity, one);
+    public boolean takeIfPoison(long entity, long now, boolean noOtherTraffic) {
+        RetryState one = failing.get(entity);
+        return one != null && isPoison(one, now, noOtherTraffic, false) && failing.remove(entity, one);
     }
 
-    private boolean isPoison(Failing one, long now, boolean alone, boolean cramped) {
-        if (DeliveryResult.isHopeless(one.refusal)) {
+    private boolean isPoison(RetryState one, long now, boolean noOtherTraffic, boolean lookaheadFull) {
+        if (DeliveryResult.isPermanent(one.refusal)) {
             return true;
         }
-        boolean othersSucceeded = childHealth.hasWorkedSince(one.alarm);
+        boolean othersSucceeded = childHealth.hasWorkedSince(one.firstFailure);
         return one.faults >= settings.attempts()
-                || (cramped && othersSucceeded && one.attempts >= settings.attempts())
-                || ((alone || cramped)
+                || (lookaheadFull && othersSucceeded && one.attempts >= settings.attempts())
+                || ((noOtherTraffic || lookaheadFull)
                         && now - one.since >= settings.undecidedFor().toNanos());
     }
 
@@ -184,7 +185,7 @@ public final class RetryTracker {
      * Returns the time until the next backoff expires. MUST ignore expired backoffs: if such an entity lies beyond the
      * batch it cannot be retried, and the cursor would spin.
      */
-    public Optional<Duration> next(long now) {
+    public Optional<Duration> nextRetryIn(long now) {
         return failing.values().stream()
                 .map(one -> one.retryAt - now)
                 .filter(left -> left > 0)
@@ -198,8 +199,8 @@ public final class RetryTracker {
     }
 
     /** Schedules the next step of a blocked cursor: at the next retry, or after {@code others} if that is sooner. */
-    public NextStep rest(Optional<Duration> others, long now) {
-        NextStep retry = next(now).map(NextStep::after).orElse(NextStep.NOW);
+    public NextStep nextStep(Optional<Duration> others, long now) {
+        NextStep retry = nextRetryIn(now).map(NextStep::after).orElse(NextStep.NOW);
         return others.map(NextStep::after).orElse(retry).orSooner(retry);
     }
 

@@ -39,11 +39,11 @@ public final class SlabPlan {
     }
 
     private final List<LogRecord> records;
-    private final int slab;
+    private final int batchSize;
     private final Map<Long, Long> planned = new HashMap<>();
     private final Map<Integer, List<Integer>> superseded = new HashMap<>();
     private final List<Due> due = new ArrayList<>();
-    private Disposition[] fates = {};
+    private Disposition[] dispositions = {};
     private Disposition[] written = {};
 
     /** Plans a batch without lookahead. */
@@ -51,31 +51,31 @@ public final class SlabPlan {
             List<LogRecord> records,
             Map<Long, Disposition> settled,
             Map<Long, Gate> gates,
-            Predicate<LogRecord> held,
+            Predicate<LogRecord> deferred,
             boolean latestOnly) {
-        this(records, records.size(), settled, gates, held, latestOnly);
+        this(records, records.size(), settled, gates, deferred, latestOnly);
     }
 
     /**
      * Plans a batch and the records to deliver ahead of the cursor.
      *
      * @param records the batch, followed by records from later in the log
-     * @param slab how many leading records form the batch; their positions are consecutive
+     * @param batchSize how many leading records form the batch; their positions are consecutive
      * @param settled the records already settled ahead of the cursor, by position
      * @param gates the gates by entity; may omit those of filtered records
-     * @param held selects the records to defer
+     * @param deferred selects the records to defer
      * @param latestOnly whether to skip an event that a newer one in the batch supersedes
      */
     public SlabPlan(
             List<LogRecord> records,
-            int slab,
+            int batchSize,
             Map<Long, Disposition> settled,
             Map<Long, Gate> gates,
-            Predicate<LogRecord> held,
+            Predicate<LogRecord> deferred,
             boolean latestOnly) {
         this.records = new ArrayList<>(records.size());
-        this.slab = Math.min(slab, records.size());
-        add(records, settled, gates, held);
+        this.batchSize = Math.min(batchSize, records.size());
+        add(records, settled, gates, deferred);
         if (latestOnly) {
             supersede();
         }
@@ -87,30 +87,33 @@ public final class SlabPlan {
      * @param more records positioned after all planned ones
      * @param settled the records already settled, by position
      * @param gates the gates by entity; may omit those of filtered records
-     * @param held selects the records to defer
+     * @param deferred selects the records to defer
      */
     public void add(
-            List<LogRecord> more, Map<Long, Disposition> settled, Map<Long, Gate> gates, Predicate<LogRecord> held) {
+            List<LogRecord> more,
+            Map<Long, Disposition> settled,
+            Map<Long, Gate> gates,
+            Predicate<LogRecord> deferred) {
         int first = records.size();
         records.addAll(more);
-        fates = Arrays.copyOf(fates, records.size());
+        dispositions = Arrays.copyOf(dispositions, records.size());
         written = Arrays.copyOf(written, records.size());
-        Arrays.fill(fates, first, fates.length, Disposition.PENDING);
-        Arrays.fill(written, first, fates.length, Disposition.PENDING);
-        for (int i = first; i < fates.length; i++) {
+        Arrays.fill(dispositions, first, dispositions.length, Disposition.PENDING);
+        Arrays.fill(written, first, dispositions.length, Disposition.PENDING);
+        for (int i = first; i < dispositions.length; i++) {
             LogRecord record = records.get(i);
             long entity = record.entityNo();
             Disposition known = settled.get(record.position());
             Gate gate = gates.getOrDefault(entity, Gate.OPEN);
             long version = record.event().version();
             if (known != null) {
-                fates[i] = known;
+                dispositions[i] = known;
                 written[i] = known;
             } else if (version <= planned.getOrDefault(entity, gate.version())) {
-                fates[i] = Disposition.GATED;
+                dispositions[i] = Disposition.GATED;
             } else if (gate.parked()) {
-                fates[i] = Disposition.PARKED;
-            } else if (!held.test(record)) {
+                dispositions[i] = Disposition.PARKED;
+            } else if (!deferred.test(record)) {
                 planned.put(entity, version);
                 due.add(new Due(i, record));
             }
@@ -145,7 +148,7 @@ public final class SlabPlan {
     }
 
     /** Returns the due records that are not yet settled, in log order. */
-    public List<Due> left() {
+    public List<Due> unsettled() {
         return due.stream().filter(one -> !isSettled(one)).toList();
     }
 
@@ -162,50 +165,52 @@ public final class SlabPlan {
     }
 
     /** Settles delivered events with their outcomes, up to the first that is not acknowledged. */
-    public void settle(List<Due> handed, List<Outcome> outcomes) {
-        for (int n = 0; n < Math.min(handed.size(), outcomes.size()); n++) {
+    public void settle(List<Due> delivered, List<Outcome> outcomes) {
+        for (int n = 0; n < Math.min(delivered.size(), outcomes.size()); n++) {
             Outcome outcome = outcomes.get(n);
             if (!outcome.acknowledged()) {
                 return;
             }
-            settle(handed.get(n).index(), outcome instanceof Outcome.Skip ? Disposition.SKIPPED : Disposition.APPLIED);
+            settle(
+                    delivered.get(n).index(),
+                    outcome instanceof Outcome.Skip ? Disposition.SKIPPED : Disposition.APPLIED);
         }
     }
 
     private void settle(int index, Disposition disposition) {
-        fates[index] = disposition;
-        superseded.getOrDefault(index, List.of()).forEach(older -> fates[older] = Disposition.GATED);
+        dispositions[index] = disposition;
+        superseded.getOrDefault(index, List.of()).forEach(older -> dispositions[older] = Disposition.GATED);
     }
 
     /** Reverts the settlement of events whose transaction was rolled back. */
-    void unsettle(List<Due> handed) {
-        for (Due one : handed) {
-            fates[one.index()] = Disposition.PENDING;
-            superseded.getOrDefault(one.index(), List.of()).forEach(older -> fates[older] = Disposition.PENDING);
+    void unsettle(List<Due> delivered) {
+        for (Due one : delivered) {
+            dispositions[one.index()] = Disposition.PENDING;
+            superseded.getOrDefault(one.index(), List.of()).forEach(older -> dispositions[older] = Disposition.PENDING);
         }
     }
 
     /** Marks all unsettled records of an entity as parked. */
     public void park(long entity) {
-        for (int i = 0; i < fates.length; i++) {
-            if (fates[i] == Disposition.PENDING && records.get(i).entityNo() == entity) {
-                fates[i] = Disposition.PARKED;
+        for (int i = 0; i < dispositions.length; i++) {
+            if (dispositions[i] == Disposition.PENDING && records.get(i).entityNo() == entity) {
+                dispositions[i] = Disposition.PARKED;
             }
         }
     }
 
     public boolean isSettled(Due one) {
-        return fates[one.index()] != Disposition.PENDING;
+        return dispositions[one.index()] != Disposition.PENDING;
     }
 
     public Disposition disposition(int n) {
-        return fates[n];
+        return dispositions[n];
     }
 
     /** Returns the length of the batch's settled prefix. */
     public int settledFromStart() {
         int settled = 0;
-        while (settled < slab && fates[settled] != Disposition.PENDING) {
+        while (settled < batchSize && dispositions[settled] != Disposition.PENDING) {
             settled++;
         }
         return settled;
@@ -227,7 +232,7 @@ public final class SlabPlan {
         int settled = settledFromStart();
         for (int i = 0; i < settled; i++) {
             if (records.get(i).position() >= since) {
-                counts = counts.plus(fates[i].asCounts());
+                counts = counts.plus(dispositions[i].asCounts());
             }
         }
         return counts.plus(new Counts(0, 0, 0, 0, 0, 0, to() - since - counts.sum()));
@@ -236,8 +241,9 @@ public final class SlabPlan {
     /** Returns the highest acknowledged version of each entity that is not yet checkpointed. */
     public Map<Long, Long> gates() {
         Map<Long, Long> newer = new HashMap<>();
-        for (int i = 0; i < fates.length; i++) {
-            if (fates[i] != written[i] && (fates[i] == Disposition.APPLIED || fates[i] == Disposition.SKIPPED)) {
+        for (int i = 0; i < dispositions.length; i++) {
+            if (dispositions[i] != written[i]
+                    && (dispositions[i] == Disposition.APPLIED || dispositions[i] == Disposition.SKIPPED)) {
                 newer.put(records.get(i).entityNo(), records.get(i).event().version());
             }
         }
@@ -245,10 +251,10 @@ public final class SlabPlan {
     }
 
     /** Returns the parked records that are not yet checkpointed. */
-    public List<Aside> aside() {
+    public List<Aside> newlyParked() {
         List<Aside> aside = new ArrayList<>();
-        for (int i = 0; i < fates.length; i++) {
-            if (fates[i] == Disposition.PARKED && written[i] != Disposition.PARKED) {
+        for (int i = 0; i < dispositions.length; i++) {
+            if (dispositions[i] == Disposition.PARKED && written[i] != Disposition.PARKED) {
                 aside.add(Aside.of(records.get(i)));
             }
         }
@@ -258,8 +264,9 @@ public final class SlabPlan {
     /** Returns the acknowledged records that are not yet checkpointed. */
     public List<LogRecord> acknowledged() {
         List<LogRecord> acknowledged = new ArrayList<>();
-        for (int i = 0; i < fates.length; i++) {
-            if (fates[i] != written[i] && (fates[i] == Disposition.APPLIED || fates[i] == Disposition.SKIPPED)) {
+        for (int i = 0; i < dispositions.length; i++) {
+            if (dispositions[i] != written[i]
+                    && (dispositions[i] == Disposition.APPLIED || dispositions[i] == Disposition.SKIPPED)) {
                 acknowledged.add(records.get(i));
             }
         }
@@ -273,8 +280,8 @@ public final class SlabPlan {
      */
     public Optional<LogRecord> last() {
         int passed = settledFromStart();
-        for (int i = fates.length - 1; i >= 0; i--) {
-            if (i < passed || fates[i] != written[i]) {
+        for (int i = dispositions.length - 1; i >= 0; i--) {
+            if (i < passed || dispositions[i] != written[i]) {
                 return Optional.of(records.get(i));
             }
         }
@@ -282,22 +289,22 @@ public final class SlabPlan {
     }
 
     /** Returns whether a checkpoint is needed: the cursor moves, or a record is newly settled ahead of it. */
-    public boolean hasNews(long position) {
-        return to() > position || !Arrays.equals(fates, written);
+    public boolean needsCheckpoint(long position) {
+        return to() > position || !Arrays.equals(dispositions, written);
     }
 
     /** Marks all current dispositions as checkpointed. */
-    public void wrote() {
-        System.arraycopy(fates, 0, written, 0, fates.length);
+    public void markCheckpointed() {
+        System.arraycopy(dispositions, 0, written, 0, dispositions.length);
     }
 
     /** Returns the records settled beyond {@link #to()}, by position. */
     public Map<Long, Disposition> ahead() {
         long to = to();
         Map<Long, Disposition> ahead = new HashMap<>();
-        for (int i = 0; i < fates.length; i++) {
-            if (records.get(i).position() >= to && fates[i] != Disposition.PENDING) {
-                ahead.put(records.get(i).position(), fates[i]);
+        for (int i = 0; i < dispositions.length; i++) {
+            if (records.get(i).position() >= to && dispositions[i] != Disposition.PENDING) {
+                ahead.put(records.get(i).position(), dispositions[i]);
             }
         }
         return ahead;

@@ -14,13 +14,13 @@ import java.time.Duration;
  */
 public final class SlabSizer {
 
-    private static final long GOAL = Duration.ofSeconds(1).toNanos();
+    private static final long TARGET_NANOS = Duration.ofSeconds(1).toNanos();
 
     /**
      * Up to this duration a batch keeps two records, because one record cannot separate fixed cost from per-record
      * cost.
      */
-    private static final long BEARABLE = 5 * GOAL;
+    private static final long SINGLE_RECORD_NANOS = 5 * TARGET_NANOS;
 
     private final MemoryBudget memoryBudget;
     private int records;
@@ -48,21 +48,21 @@ public final class SlabSizer {
     public void took(int count, long nanos) {
         int mostRecords = memoryBudget.slabRecords();
         bytes = (int) Math.min(2L * bytes, memoryBudget.slabBytes());
-        compare(count, nanos);
+        estimateFixedCost(count, nanos);
         long own = nanos - fixed;
-        if (own > GOAL) {
-            int fewest = own > BEARABLE ? 1 : 2;
-            long affordable = Math.min(mostRecords, Math.max(fewest, count * GOAL / own));
+        if (own > TARGET_NANOS) {
+            int fewest = own > SINGLE_RECORD_NANOS ? 1 : 2;
+            long affordable = Math.min(mostRecords, Math.max(fewest, count * TARGET_NANOS / own));
             records = (int) Math.min(Math.max(records, fewest), affordable);
         } else if (count >= records) {
-            records = (int) Math.min(mostRecords, Math.min(2L * records, count * GOAL / Math.max(own, 1)));
+            records = (int) Math.min(mostRecords, Math.min(2L * records, count * TARGET_NANOS / Math.max(own, 1)));
         }
     }
 
     /**
      * Estimates the fixed cost by a linear fit through this step and the previous one, capped at the shorter duration.
      */
-    private void compare(int count, long nanos) {
+    private void estimateFixedCost(int count, long nanos) {
         fixed = Math.min(fixed, nanos);
         if (count != lastCount && 2 * Math.abs(count - lastCount) < lastCount) {
             // The sizes are too similar: noise would dominate the fit.
@@ -76,12 +76,12 @@ public final class SlabSizer {
         lastNanos = nanos;
     }
 
-    public boolean isSlowest() {
+    public boolean isSmallest() {
         return records() == 1;
     }
 
     /** Shrinks the batch to an eighth. The factor is large because each failed read may cost the server a second. */
-    public void slower() {
+    public void shrink() {
         records = Math.max(records() / 8, 1);
         bytes = Math.max(bytes() / 8, 1);
     }

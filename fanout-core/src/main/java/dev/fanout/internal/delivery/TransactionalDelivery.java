@@ -49,44 +49,46 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
     }
 
     @Override
-    public List<Handed> hand(SlabPlan plan, List<Due> events, Checkpointer checkpointer) throws Exception {
+    public List<CallResult> deliver(SlabPlan plan, List<Due> events, Checkpointer checkpointer) throws Exception {
         long begun = platform.nanoTime();
         Attempt attempt = new Attempt(plan, events, checkpointer);
-        RuntimeException spoilt = attempt.run();
-        if (spoilt != null) {
-            prove(checkpointer, spoilt);
+        RuntimeException lateFailure = attempt.run();
+        if (lateFailure != null) {
+            verifyCheckpointWritable(checkpointer, lateFailure);
         }
-        boolean isAnyOfThem = spoilt != null || attempt.isWhole();
-        if (isAnyOfThem && SlabPlan.isOneEntity(events) && events.size() > 1) {
-            return oneByOne(plan, events, checkpointer, Deadline.forParts(begun, platform.nanoTime()));
+        boolean isUnattributed = lateFailure != null || attempt.isWhole();
+        if (isUnattributed && SlabPlan.isOneEntity(events) && events.size() > 1) {
+            return oneByOne(plan, events, checkpointer, Deadline.forSplitRetry(begun, platform.nanoTime()));
         }
-        return spoilt == null ? attempt.handed : List.of(new Handed(events, DeliveryResult.failed(spoilt)));
+        return lateFailure == null
+                ? attempt.results
+                : List.of(new CallResult(events, DeliveryResult.failed(lateFailure)));
     }
 
     /** Delivers events singly, to find the one that fails. */
-    private List<Handed> oneByOne(SlabPlan plan, List<Due> events, Checkpointer checkpointer, Deadline time)
+    private List<CallResult> oneByOne(SlabPlan plan, List<Due> events, Checkpointer checkpointer, Deadline time)
             throws Exception {
-        List<Handed> handed = new ArrayList<>();
+        List<CallResult> results = new ArrayList<>();
         for (Due event : events) {
-            handed.addAll(hand(plan, List.of(event), checkpointer));
-            if (!plan.isSettled(event) || time.isOver(platform.nanoTime())) {
+            results.addAll(deliver(plan, List.of(event), checkpointer));
+            if (!plan.isSettled(event) || time.isExpired(platform.nanoTime())) {
                 break;
             }
         }
-        return handed;
+        return results;
     }
 
     /** Writes a checkpoint without the events. Throws if that fails too, since the events are then not the cause. */
-    private void prove(Checkpointer checkpointer, RuntimeException spoilt) {
+    private void verifyCheckpointWritable(Checkpointer checkpointer, RuntimeException lateFailure) {
         try {
             Advance without = checkpointer.next();
             cursors.advance(without);
             checkpointer.written(without);
         } catch (StoreUnavailableException | FencedException | ForgottenException known) {
             throw known;
-        } catch (RuntimeException whateverTheEvents) {
-            spoilt.addSuppressed(whateverTheEvents);
-            throw spoilt;
+        } catch (RuntimeException checkpointFailure) {
+            lateFailure.addSuppressed(checkpointFailure);
+            throw lateFailure;
         }
     }
 
@@ -95,7 +97,7 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
         private final SlabPlan plan;
         private final List<Due> events;
         private final Checkpointer checkpointer;
-        private final List<Handed> handed = new ArrayList<>();
+        private final List<CallResult> results = new ArrayList<>();
         private @Nullable Advance step;
         private boolean committed;
 
@@ -131,14 +133,14 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
 
         /** Returns whether the call failed without identifying an event. */
         boolean isWhole() {
-            return handed.stream().anyMatch(one -> one.deliveryResult().whole());
+            return results.stream().anyMatch(one -> one.deliveryResult().failedAsWhole());
         }
 
         private @Nullable Advance apply(T tx) {
             DeliveryResult deliveryResult = projectionInvoker.call(
                     Delivery.eventsOf(events), some -> projection.apply(some, tx), () -> cursors.patience(tx));
             plan.settle(events, deliveryResult.outcomes());
-            handed.add(new Handed(events, deliveryResult));
+            results.add(new CallResult(events, deliveryResult));
             if (deliveryResult.refusal() == null) {
                 step = checkpointer.next();
             }

@@ -34,13 +34,13 @@ final class ChildRuntimes<T> {
     private final ChildRegistry<T> childRegistry;
     private final Supplier<Layout> layout;
     private final Consumer<WakeSource> appended;
-    private final Runnable strange;
-    private final Map<String, Driven<T>> drives = new ConcurrentHashMap<>();
+    private final Runnable unknownFilterHandler;
+    private final Map<String, CachedRuntime<T>> runtimes = new ConcurrentHashMap<>();
 
-    private record Driven<T>(LeaseResources.Child<T> child, ChildRuntime<T> childRuntime) {
+    private record CachedRuntime<T>(LeaseResources.Child<T> child, ChildRuntime<T> childRuntime) {
 
         /** Ignores the partition, because all partitions share the runtime. */
-        boolean drives(LeaseResources.Child<T> other) {
+        boolean matches(LeaseResources.Child<T> other) {
             return child.spec() == other.spec()
                     && child.attachment().equals(other.attachment())
                     && child.incarnation() == other.incarnation();
@@ -52,7 +52,7 @@ final class ChildRuntimes<T> {
      *
      * @param layout supplies the latest layout
      * @param appended called when a child has written rows to the outbox
-     * @param strange called when an instance uses a filter function that is not registered in this process
+     * @param unknownFilterHandler called when an instance uses a filter function that is not registered in this process
      */
     ChildRuntimes(
             Store<T> store,
@@ -60,44 +60,47 @@ final class ChildRuntimes<T> {
             ChildRegistry<T> childRegistry,
             Supplier<Layout> layout,
             Consumer<WakeSource> appended,
-            Runnable strange) {
+            Runnable unknownFilterHandler) {
         this.store = store;
         this.engineConfig = engineConfig;
         this.childRegistry = childRegistry;
         this.layout = layout;
         this.appended = appended;
-        this.strange = strange;
+        this.unknownFilterHandler = unknownFilterHandler;
     }
 
     ChildRuntime<T> of(LeaseResources.Child<T> child) {
-        return drives.compute(
+        return runtimes.compute(
                         child.attachment().child(),
-                        (name, known) ->
-                                known != null && known.drives(child) ? known : new Driven<>(child, make(child)))
+                        (name, known) -> known != null && known.matches(child)
+                                ? known
+                                : new CachedRuntime<>(child, create(child)))
                 .childRuntime();
     }
 
     /** Drops all runtimes and the queue subscriptions that they have cached. */
     void clear() {
-        drives.clear();
+        runtimes.clear();
     }
 
-    private ChildRuntime<T> make(LeaseResources.Child<T> child) {
+    private ChildRuntime<T> create(LeaseResources.Child<T> child) {
         ChildSpec<T> spec = child.spec();
         QueueContext queueContext = spec.kind() == ChildSpec.Kind.QUEUE ? queueContext(child.attachment()) : null;
-        ChildSpec<T> copy = ProjectionGeneration.of(spec, child.attachment().generation());
-        Supplier<ChildFilter> way = () -> DeliveryPath.whole(spec, engineConfig, childRegistry, layout.get())
-                .childFilter();
+        ChildSpec<T> generationSpec =
+                ProjectionGeneration.of(spec, child.attachment().generation());
+        Supplier<ChildFilter> pathFilter =
+                () -> DeliveryPath.requireComplete(spec, engineConfig, childRegistry, layout.get())
+                        .childFilter();
         return new ChildRuntime<>(
-                copy,
+                generationSpec,
                 engineConfig.childFilter(spec),
-                way,
+                pathFilter,
                 new ChildHealth(),
                 streamForwarding(spec),
                 queueContext,
                 child.incarnation(),
-                InterceptedCalls.child(engineConfig.interceptors(), copy, false),
-                InterceptedCalls.child(engineConfig.interceptors(), copy, true));
+                InterceptedCalls.child(engineConfig.interceptors(), generationSpec, false),
+                InterceptedCalls.child(engineConfig.interceptors(), generationSpec, true));
     }
 
     /** Forwarded events reach the outbox with the checkpoint, so the local relay is woken without a notification. */
@@ -120,7 +123,7 @@ final class ChildRuntimes<T> {
                 engineConfig.settings(),
                 engineConfig.memoryBudget(),
                 engineConfig.listener(),
-                strange,
+                unknownFilterHandler,
                 engineConfig.warnings());
     }
 }

@@ -48,13 +48,13 @@ public final class Engine<T> {
     private static final SafeLogger LOG = SafeLogger.of(Engine.class);
 
     /** How long the constructor waits for the store to open, including schema migration. */
-    private static final Duration OPEN = Duration.ofSeconds(30);
+    private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(30);
 
     /** How long {@link #start()} waits for the database. */
-    private static final Duration START = Duration.ofSeconds(10);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
 
     /** Extra time for releasing leases, beyond the close timeout. */
-    static final Duration PARTING = Duration.ofSeconds(1);
+    static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
 
     private final Store<T> store;
     private final EngineConfig<T> engineConfig;
@@ -95,7 +95,7 @@ public final class Engine<T> {
         StarvationPublisher starvationPublisher = new StarvationPublisher(store);
         this.lagMonitor = new LagMonitor(
                 store.distances(),
-                childRegistry::sees,
+                childRegistry::declares,
                 notificationRouter::isLost,
                 engineConfig.lagLimits(),
                 engineConfig.settings(),
@@ -105,7 +105,7 @@ public final class Engine<T> {
                 starvationPublisher);
         Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
         this.outageTracker = new OutageTracker(platform, backoff, listener);
-        this.opening = new WorkerRunner(platform, new Opening(), outageTracker);
+        this.opening = new WorkerRunner(platform, new OpenWorker(), outageTracker);
         this.consumers = new Consumers(
                 store,
                 engineConfig.settings(),
@@ -115,13 +115,13 @@ public final class Engine<T> {
                 childRegistry::declaresQueue,
                 starvationPublisher,
                 outageTracker);
-        notificationRouter.waiterRegistry().tell(consumers::filled);
+        notificationRouter.waiterRegistry().onApplied(consumers::enqueued);
         openOrKeepTrying();
     }
 
     private void openOrKeepTrying() {
         try {
-            attempt(this::open, OPEN);
+            attempt(this::open, OPEN_TIMEOUT);
         } catch (RuntimeException refused) {
             // The caller gets no engine to close.
             platform.shutdown(Duration.ZERO);
@@ -134,26 +134,26 @@ public final class Engine<T> {
      * Runs the action once, and retries in the background if the database is unreachable. An unresponsive database or
      * pool blocks the caller for at most {@code patience}; the attempt then continues in the background.
      */
-    private void attempt(Runnable action, Duration patience) {
-        CompletableFuture<Boolean> attempt = AsyncCalls.begin(platform, () -> {
+    private void attempt(Runnable action, Duration maxWait) {
+        CompletableFuture<Boolean> attempt = AsyncCalls.submit(platform, () -> {
             action.run();
             return true;
         });
-        if (!platform.await(attempt, patience.toNanos())) {
-            outageTracker.silent();
+        if (!platform.await(attempt, maxWait.toNanos())) {
+            outageTracker.warnSlowStore();
             CompletableFuture<Boolean> unused = attempt.whenComplete((done, failure) -> opening.signal());
             return;
         }
         try {
             attempt.getNow(true);
         } catch (CompletionException failed) {
-            settle(failed);
+            handleFailure(failed);
         }
     }
 
-    private void settle(CompletionException failed) {
+    private void handleFailure(CompletionException failed) {
         if (failed.getCause() instanceof StoreUnavailableException down) {
-            opening.signalAfter(outageTracker.failed("open", outageTracker.over(), down));
+            opening.signalAfter(outageTracker.failed("open", outageTracker.endedOutages(), down));
         } else {
             throw failed.getCause() instanceof RuntimeException failure ? failure : failed;
         }
@@ -165,7 +165,7 @@ public final class Engine<T> {
     }
 
     /** Opens the store in the background, then starts the node if a start was requested meanwhile. */
-    private final class Opening implements Worker {
+    private final class OpenWorker implements Worker {
 
         @Override
         public NextStep step() {
@@ -193,17 +193,17 @@ public final class Engine<T> {
      * @throws StartRefusedException if the store has refused to open meanwhile, or this process may not run a node
      */
     public void start() {
-        if (begins()) {
+        if (requestStart()) {
             try {
-                attempt(this::runIfDue, START);
+                attempt(this::runIfDue, START_TIMEOUT);
             } catch (StartRefusedException refused) {
-                startAgain();
+                cancelStart();
                 throw refused;
             }
         }
     }
 
-    private synchronized boolean begins() {
+    private synchronized boolean requestStart() {
         if (closing != null) {
             throw new ClosedException(null);
         }
@@ -216,7 +216,7 @@ public final class Engine<T> {
         return begins && layoutCache.isOpen();
     }
 
-    private synchronized void startAgain() {
+    private synchronized void cancelStart() {
         started = false;
     }
 
@@ -227,8 +227,8 @@ public final class Engine<T> {
     private void runIfDue() {
         if (isDue()) {
             store.checkMayRun();
-            nodeCapabilities.look();
-            layoutCache.now(null).ifPresent(this::run);
+            nodeCapabilities.refresh();
+            layoutCache.current(null).ifPresent(this::run);
         }
     }
 
@@ -253,7 +253,7 @@ public final class Engine<T> {
                 lagMonitor.reset();
             }
             node.start();
-            notificationRouter.handTo(node);
+            notificationRouter.attach(node);
             LOG.info(
                     "fanout started node={} streams={} children={}",
                     engineConfig.nodeName(),
@@ -271,13 +271,13 @@ public final class Engine<T> {
      * @throws IllegalStateException if called on an engine thread
      */
     public boolean stop(Duration timeout) {
-        requireOutside("stop");
+        requireApplicationThread("stop");
         long deadline = platform.nanoTime() + AsyncCalls.nanos(timeout);
         LocalNode<T> node = withdrawStart();
         try {
             return node == null || node.stop(deadline, () -> {});
         } finally {
-            forget(node);
+            clearStoppedNode(node);
         }
     }
 
@@ -286,12 +286,12 @@ public final class Engine<T> {
         return running;
     }
 
-    private synchronized void forget(@Nullable LocalNode<T> node) {
+    private synchronized void clearStoppedNode(@Nullable LocalNode<T> node) {
         if (node != null && running == node && node.isStopped() && closing == null) {
             running = null;
             restarting = true;
             notificationRouter.detach();
-            layoutCache.outdated();
+            layoutCache.expire();
             if (started) {
                 opening.signal();
             }
@@ -299,7 +299,7 @@ public final class Engine<T> {
         }
     }
 
-    private void requireOutside(String method) {
+    private void requireApplicationThread(String method) {
         if (platform.isInside()) {
             throw new IllegalStateException(method
                     + "() was called by code that the engine is calling (a projection, a filter"
@@ -316,7 +316,7 @@ public final class Engine<T> {
      * @throws IllegalStateException if called on an engine thread
      */
     public boolean close(Duration timeout) {
-        requireOutside("close");
+        requireApplicationThread("close");
         long nanos = AsyncCalls.nanos(timeout);
         CompletableFuture<Boolean> end = new CompletableFuture<>();
         CompletableFuture<Boolean> first = closing(end);
@@ -347,7 +347,7 @@ public final class Engine<T> {
         consumers.end();
         boolean inTime = node == null || node.stop(deadline, store.wakes()::stop);
         inTime &= consumers.stop(deadline);
-        long left = Math.max(deadline - platform.nanoTime(), PARTING.toNanos());
+        long left = Math.max(deadline - platform.nanoTime(), SHUTDOWN_GRACE.toNanos());
         inTime &= platform.shutdown(inTime ? Duration.ofNanos(left) : Duration.ZERO);
         inTime &= opener.isDone();
         store.close();
@@ -373,7 +373,7 @@ public final class Engine<T> {
 
     /** Returns the layout, or empty before the store is open. */
     public Optional<Layout> layout() {
-        return layoutCache.now(running);
+        return layoutCache.current(running);
     }
 
     public ChildRegistry<T> childRegistry() {
@@ -419,7 +419,7 @@ public final class Engine<T> {
 
     /** Notifies the local node that children have changed. */
     public void changed() {
-        layoutCache.outdated();
+        layoutCache.expire();
         LocalNode<T> node = running;
         if (node != null) {
             node.changed();

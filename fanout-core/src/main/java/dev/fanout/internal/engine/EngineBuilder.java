@@ -81,8 +81,8 @@ public final class EngineBuilder<T> {
     }
 
     /** Registers a named factory that creates a queue instance's filter function from the instance's config. */
-    public void instanceFilter(String name, Function<Payload, Predicate<Event>> maker) {
-        if (instanceFilters.putIfAbsent(name, maker) != null) {
+    public void instanceFilter(String name, Function<Payload, Predicate<Event>> factory) {
+        if (instanceFilters.putIfAbsent(name, factory) != null) {
             throw new StartRefusedException("two instance filters are named '" + name
                     + "': instances refer to them by name, so names must be unique");
         }

@@ -27,23 +27,23 @@ final class LayoutCache<T> {
 
     private static final SafeLogger LOG = SafeLogger.of(LayoutCache.class);
 
-    private static final long FRESH = TimeUnit.SECONDS.toNanos(1);
+    private static final long LAYOUT_MAX_AGE = TimeUnit.SECONDS.toNanos(1);
 
     /** Maximum age of the routes in a process without a node. */
-    private static final long NAMED = TimeUnit.SECONDS.toNanos(10);
+    private static final long ROUTES_MAX_AGE = TimeUnit.SECONDS.toNanos(10);
 
     private final Store<T> store;
     private final EngineConfig<T> engineConfig;
     private final Platform platform;
 
-    private volatile @Nullable Known known;
+    private volatile @Nullable CachedLayout cached;
     private volatile @Nullable Routes routes;
     private volatile long routesAt;
     private volatile long refreshedAt;
     private final AtomicBoolean refreshing = new AtomicBoolean();
     private Set<String> deleted = Set.of();
 
-    private record Known(Layout layout, long at) {}
+    private record CachedLayout(Layout layout, long at) {}
 
     LayoutCache(Store<T> store, EngineConfig<T> engineConfig) {
         this.store = store;
@@ -56,42 +56,42 @@ final class LayoutCache<T> {
         routes = Routes.of(engineConfig.streams(), layout);
         routesAt = platform.nanoTime();
         refreshedAt = routesAt;
-        known = new Known(layout, routesAt);
+        cached = new CachedLayout(layout, routesAt);
     }
 
     boolean isOpen() {
-        return known != null;
+        return cached != null;
     }
 
     /** Forces the next lookup to reload the layout. */
-    void outdated() {
-        Known now = known;
+    void expire() {
+        CachedLayout now = cached;
         if (now != null) {
-            known = new Known(now.layout(), now.at() - FRESH);
+            cached = new CachedLayout(now.layout(), now.at() - LAYOUT_MAX_AGE);
         }
     }
 
     /** Forces the next lookup to reload the layout, and the next append to refresh the routes. */
     void invalidate() {
-        outdated();
-        routesAt = platform.nanoTime() - NAMED - 1;
+        expire();
+        routesAt = platform.nanoTime() - ROUTES_MAX_AGE - 1;
         refreshedAt = routesAt;
     }
 
     /** Returns the layout, or empty before the store is open. May query the store. */
-    Optional<Layout> now(@Nullable LocalNode<T> node) {
+    Optional<Layout> current(@Nullable LocalNode<T> node) {
         return node != null
                 ? Optional.of(node.layout())
-                : Optional.ofNullable(known).map(this::fresh);
+                : Optional.ofNullable(cached).map(this::fresh);
     }
 
-    private Layout fresh(Known last) {
+    private Layout fresh(CachedLayout last) {
         long now = platform.nanoTime();
-        if (now - last.at() < FRESH) {
+        if (now - last.at() < LAYOUT_MAX_AGE) {
             return last.layout();
         }
         Layout layout = store.leases().survey().layout();
-        known = new Known(layout, now);
+        cached = new CachedLayout(layout, now);
         return layout;
     }
 
@@ -105,14 +105,14 @@ final class LayoutCache<T> {
     Routes routes(T tx, @Nullable LocalNode<T> node, List<Append> batch) {
         Routes last = routes;
         if (last == null) {
-            return Routes.of(engineConfig.streams(), through(tx));
+            return Routes.of(engineConfig.streams(), readLayout(tx));
         }
-        if (node != null && !last.isOf(node.layout())) {
-            last = anew(node.layout());
+        if (node != null && !last.isBuiltFrom(node.layout())) {
+            last = buildRoutes(node.layout());
             routes = last;
         } else if (node == null && isOld() && namesStreams(batch)) {
             routesAt = platform.nanoTime();
-            last = again(tx, last);
+            last = reloadRoutes(tx, last);
             refreshedAt = routesAt;
             routes = last;
         } else if (node == null) {
@@ -122,7 +122,7 @@ final class LayoutCache<T> {
     }
 
     private boolean isOld() {
-        return platform.nanoTime() - routesAt > NAMED;
+        return platform.nanoTime() - routesAt > ROUTES_MAX_AGE;
     }
 
     private static boolean namesStreams(List<Append> batch) {
@@ -130,9 +130,9 @@ final class LayoutCache<T> {
     }
 
     /** Keeps the previous routes if the read fails. The append then reports the error itself, or uses those routes. */
-    private Routes again(T tx, Routes last) {
+    private Routes reloadRoutes(T tx, Routes last) {
         try {
-            return anew(through(tx));
+            return buildRoutes(readLayout(tx));
         } catch (FanoutException unknown) {
             return last;
         }
@@ -141,10 +141,10 @@ final class LayoutCache<T> {
     /** Starts a read of the layout on another thread, at most once per interval. The append does not wait for it. */
     private void refreshIfDue() {
         long now = platform.nanoTime();
-        if (now - refreshedAt > NAMED && refreshing.compareAndSet(false, true)) {
+        if (now - refreshedAt > ROUTES_MAX_AGE && refreshing.compareAndSet(false, true)) {
             refreshedAt = now;
             CompletableFuture<Boolean> unused =
-                    AsyncCalls.begin(platform, this::refresh).whenComplete((done, failure) -> refreshing.set(false));
+                    AsyncCalls.submit(platform, this::refresh).whenComplete((done, failure) -> refreshing.set(false));
         }
     }
 
@@ -154,18 +154,18 @@ final class LayoutCache<T> {
         boolean complete = engineConfig.streams().stream()
                 .allMatch(stream -> layout.stream(stream.name()).isPresent());
         if (complete) {
-            routes = anew(layout);
+            routes = buildRoutes(layout);
         }
         return complete;
     }
 
-    private Routes anew(Layout layout) {
-        Routes now = Routes.again(engineConfig.streams(), layout);
-        tell(now.deleted());
+    private Routes buildRoutes(Layout layout) {
+        Routes now = Routes.refresh(engineConfig.streams(), layout);
+        warnDeleted(now.deleted());
         return now;
     }
 
-    private synchronized void tell(Set<String> now) {
+    private synchronized void warnDeleted(Set<String> now) {
         if (!now.isEmpty() && !now.equals(deleted)) {
             LOG.warn(
                     "streams={} are declared here and were deleted: events appended to them are kept as history and reach no"
@@ -175,7 +175,7 @@ final class LayoutCache<T> {
         deleted = now;
     }
 
-    private Layout through(T tx) {
+    private Layout readLayout(T tx) {
         return store.appends()
                 .layout(tx)
                 .orElseThrow(() -> new StoreUnavailableException(

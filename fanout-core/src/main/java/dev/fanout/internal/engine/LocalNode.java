@@ -52,7 +52,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     private static final SafeLogger LOG = SafeLogger.of(LocalNode.class);
 
-    private static final int SWEPT_AT_ONCE = 10_000;
+    private static final int SWEEP_BATCH_SIZE = 10_000;
 
     private final Store<T> store;
     private final CursorStores<T> cursorStores;
@@ -85,7 +85,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final AtomicBoolean stale = new AtomicBoolean();
     private final AtomicBoolean stopRequested = new AtomicBoolean();
     private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
-    private volatile boolean cleans;
+    private volatile boolean ownsRetention;
     private volatile boolean othersAlive = true;
     private volatile boolean listening;
 
@@ -129,7 +129,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 this::reconcileSoon);
         this.reconciling = new WorkerRunner(platform, reconciler, outageTracker);
         this.childRuntimes = new ChildRuntimes<>(
-                store, engineConfig, childRegistry, this::layout, this::appended, this::lookAtAbilities);
+                store, engineConfig, childRegistry, this::layout, this::appended, this::refreshCapabilities);
         this.waiterRegistry = waiterRegistry;
         this.lagMonitor = lagMonitor;
         this.monitoring = new WorkerRunner(platform, lagMonitor, outageTracker);
@@ -167,7 +167,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         try {
             inTime = new ShutdownSequence(
                             platform, stopListening, membership, heartbeat, reconciler, reconciling, monitoring)
-                    .by(deadline);
+                    .run(deadline);
         } finally {
             stopped.complete(inTime);
         }
@@ -224,7 +224,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     @Override
     public void asked() {
-        cursors.values().forEach(CursorWorker::asked);
+        cursors.values().forEach(CursorWorker::parkedRequestArrived);
     }
 
     @Override
@@ -236,8 +236,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     public void connected() {
         listening = true;
         for (CursorWorker<T> worker : cursors.values()) {
-            worker.doubt();
-            worker.trust(true);
+            worker.invalidate();
+            worker.setTrusted(true);
         }
         // Poll for whatever was missed while the LISTEN connection was down.
         appended(WakeSource.POLL);
@@ -249,8 +249,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     public void disconnected() {
         listening = false;
         for (CursorWorker<T> worker : cursors.values()) {
-            worker.trust(false);
-            worker.doubt();
+            worker.setTrusted(false);
+            worker.invalidate();
         }
     }
 
@@ -262,17 +262,19 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     @Override
     public WorkerRunner begin(Lease lease) {
         if (lease.resource().equals(LeaseResources.RETENTION)) {
-            return beginJanitor(lease);
+            return beginRetention(lease);
         }
         return leaseResources
                 .rebuild(lease.resource())
                 .map(rebuild -> new WorkerRunner(
-                        platform, rebuilds.worker(lease, rebuild, reconciler, layout(), drainingLeases), outageTracker))
+                        platform,
+                        rebuilds.coordinator(lease, rebuild, reconciler, layout(), drainingLeases),
+                        outageTracker))
                 .orElseGet(() -> leaseResources.isLane(lease.resource()) ? beginRelay(lease) : beginCursor(lease));
     }
 
-    private WorkerRunner beginJanitor(Lease lease) {
-        cleans = true;
+    private WorkerRunner beginRetention(Lease lease) {
+        ownsRetention = true;
         RetentionWorker retentionWorker = new RetentionWorker(
                 lease, store.retention(), this::layout, engineConfig.settings(), platform, reconciler);
         return new WorkerRunner(platform, retentionWorker, outageTracker);
@@ -298,7 +300,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private WorkerRunner beginCursor(Lease lease) {
         LeaseResources.Child<T> child = leaseResources.child(lease.resource());
         ChildRuntime<T> childRuntime = childRuntimes.of(child);
-        Handle handle = new Handle();
+        RunnerReference runnerReference = new RunnerReference();
         CursorWorker<T> worker = new CursorWorker<>(
                 lease,
                 child.attachment(),
@@ -306,25 +308,25 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 cursorStores,
                 childRuntime,
                 cursorContext,
-                handle::signal);
+                runnerReference::signal);
         WorkerRunner workerRunner = new WorkerRunner(
                 platform,
-                rebuilds.before(worker, lease, child, childRuntime, cursorContext, this::layout),
+                rebuilds.withBackfill(worker, lease, child, childRuntime, cursorContext, this::layout),
                 outageTracker);
-        handle.workerRunner = workerRunner;
+        runnerReference.workerRunner = workerRunner;
         // Register the worker before reading the flag, so that it cannot miss a change.
         cursors.put(lease.resource(), worker);
-        worker.trust(listening);
+        worker.setTrusted(listening);
         if (!listening) {
             // The cache may hold records that a crash has undone. New reads MUST NOT be joined to those.
-            worker.doubt();
+            worker.invalidate();
         }
         logCache.add(worker);
         return workerRunner;
     }
 
     /** Breaks the construction cycle between a worker and the runner that it signals. */
-    private static final class Handle {
+    private static final class RunnerReference {
         private volatile @Nullable WorkerRunner workerRunner;
 
         void signal() {
@@ -341,8 +343,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         }
     }
 
-    private void lookAtAbilities() {
-        if (nodeCapabilities.look()) {
+    private void refreshCapabilities() {
+        if (nodeCapabilities.refresh()) {
             changed();
         }
     }
@@ -350,7 +352,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     @Override
     public void ended(Lease lease) {
         if (lease.resource().equals(LeaseResources.RETENTION)) {
-            cleans = false;
+            ownsRetention = false;
         }
         if (localRelays.remove(lease.resource())) {
             // While this node holds the lane's wake lock, the next relay cannot take it and never sleeps.
@@ -363,10 +365,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     }
 
     @Override
-    public void saw(Survey survey, List<Node> alive) {
+    public void onSurvey(Survey survey, List<Node> alive) {
         othersAlive = alive.size() > 1;
-        drainingLeases.saw(survey, alive);
-        restoreDetector.saw(survey.incarnation());
+        drainingLeases.update(survey, alive);
+        restoreDetector.onSurvey(survey.incarnation());
         if (stale.getAndSet(false)) {
             reconciler.replaceWorkers();
             childRuntimes.clear();
@@ -385,15 +387,15 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         if (!membership.isWithdrawn()) { // a node must not raise an alert for its own shutdown
             unownedChildMonitor.compare(survey.layout(), alive, platform.nanoTime());
         }
-        if (nodeCapabilities.lacksAny()) { // the whole queue may be waiting for an instance to change
-            lookAtAbilities();
+        if (nodeCapabilities.hasUnknownFilters()) { // the whole queue may be waiting for an instance to change
+            refreshCapabilities();
         }
         for (CursorWorker<T> worker : cursors.values()) {
             StreamPartition partition = worker.partition();
             long behind = survey.heads().getOrDefault(partition, 0L) - worker.position();
             listener.lag(worker.child(), partition.partition(), Math.max(0, behind));
             if (survey.asked().contains(new Asked(worker.attachment().no(), partition.partition()))) {
-                worker.asked();
+                worker.parkedRequestArrived();
             }
         }
         survey.heads().forEach(logCache::grown);
@@ -405,13 +407,13 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
      */
     @Override
     public void sweep() {
-        lookAtAbilities();
+        refreshCapabilities();
         drillScheduler.run();
-        if (!cleans) {
+        if (!ownsRetention) {
             return;
         }
         restoreDetector.sweep();
-        Swept swept = store.attachments().sweep(SWEPT_AT_ONCE);
+        Swept swept = store.attachments().sweep(SWEEP_BATCH_SIZE);
         if (swept.rows() > 0) {
             LOG.info("swept rows={} that no longer belonged to any attachment", swept.rows());
         }

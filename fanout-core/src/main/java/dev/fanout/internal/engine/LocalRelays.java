@@ -34,7 +34,7 @@ final class LocalRelays {
     boolean remove(String resource) {
         Relay relay = relays.remove(resource);
         if (relay != null) {
-            relay.worker().leave();
+            relay.worker().storeFinalFrontier();
         }
         return relay != null;
     }

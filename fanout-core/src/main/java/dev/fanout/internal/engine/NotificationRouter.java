@@ -24,7 +24,7 @@ public final class NotificationRouter implements Wakes.Hearer {
     private final WaiterRegistry waiterRegistry = new WaiterRegistry();
     private final RemoteWaits remoteWaits;
     private final Platform platform;
-    private final Map<String, ProbeLimiter> questions = new ConcurrentHashMap<>();
+    private final Map<String, ProbeLimiter> probeLimiters = new ConcurrentHashMap<>();
     private volatile @Nullable LocalNode<?> node;
     private volatile boolean connected;
     private volatile boolean lost;
@@ -45,7 +45,7 @@ public final class NotificationRouter implements Wakes.Hearer {
      * children.
      */
     public ProbeLimiter probeLimiter(String child) {
-        return questions.computeIfAbsent(child, any -> new ProbeLimiter(platform));
+        return probeLimiters.computeIfAbsent(child, any -> new ProbeLimiter(platform));
     }
 
     public RemoteWaits remoteWaits() {
@@ -73,7 +73,7 @@ public final class NotificationRouter implements Wakes.Hearer {
     }
 
     /** Starts routing notifications to a node. */
-    synchronized void handTo(LocalNode<?> running) {
+    synchronized void attach(LocalNode<?> running) {
         node = running;
         if (connected) {
             running.connected();
@@ -92,7 +92,7 @@ public final class NotificationRouter implements Wakes.Hearer {
         return running != null && running.runs(child, partition);
     }
 
-    private void tell(Consumer<Wakes.Hearer> what) {
+    private void forward(Consumer<Wakes.Hearer> what) {
         LocalNode<?> running = node;
         if (running != null) {
             what.accept(running);
@@ -103,34 +103,34 @@ public final class NotificationRouter implements Wakes.Hearer {
     public synchronized void connected() {
         connected = true;
         lost = false;
-        tell(Wakes.Hearer::connected);
+        forward(Wakes.Hearer::connected);
     }
 
     @Override
     public synchronized void disconnected() {
         connected = false;
         lost = true;
-        tell(Wakes.Hearer::disconnected);
+        forward(Wakes.Hearer::disconnected);
     }
 
     @Override
     public void appended(int lane) {
-        tell(hearer -> hearer.appended(lane));
+        forward(receiver -> receiver.appended(lane));
     }
 
     @Override
     public void published() {
-        tell(Wakes.Hearer::published);
+        forward(Wakes.Hearer::published);
     }
 
     @Override
     public void released() {
-        tell(Wakes.Hearer::released);
+        forward(Wakes.Hearer::released);
     }
 
     @Override
     public void asked() {
-        tell(Wakes.Hearer::asked);
+        forward(Wakes.Hearer::asked);
     }
 
     @Override

@@ -22,25 +22,25 @@ record ShutdownSequence(
     private static final SafeLogger LOG = SafeLogger.of(ShutdownSequence.class);
 
     /**
-     * Stops the node by a deadline. Releasing leases and leaving get at least {@link Engine#PARTING} after the last
+     * Stops the node by a deadline. Releasing leases and leaving get at least {@link Engine#SHUTDOWN_GRACE} after the last
      * step.
      * <p>MUST stop the heartbeat last: a lease that expires while its worker still runs gets a second owner. If a
      * handler does not end in time, the node does not leave, and other nodes wait for its lease to expire.
      */
-    boolean by(long deadline) {
-        handOverChildren(deadline - Engine.PARTING.toNanos());
+    boolean run(long deadline) {
+        drainChildren(deadline - Engine.SHUTDOWN_GRACE.toNanos());
         Future<?> passes = reconciling.stop();
         boolean inTime = await(passes, deadline);
         inTime &= await(monitoring.stop(), deadline);
         inTime &= await(reconciler.stopAll(), deadline);
         long later = Math.max(0, deadline - platform.nanoTime());
-        long parting = platform.nanoTime() + Math.max(later, Engine.PARTING.toNanos());
+        long graceDeadline = platform.nanoTime() + Math.max(later, Engine.SHUTDOWN_GRACE.toNanos());
         if (passes.isDone()) {
-            inTime &= aside("release leases", reconciler::releaseAll, parting);
+            inTime &= runAsync("release leases", reconciler::releaseAll, graceDeadline);
         }
-        inTime &= aside("stop listening", stopListening, parting);
-        inTime &= await(heartbeat.stop(), parting);
-        return inTime && aside("leave", membership::leave, parting);
+        inTime &= runAsync("stop listening", stopListening, graceDeadline);
+        inTime &= await(heartbeat.stop(), graceDeadline);
+        return inTime && runAsync("leave", membership::leave, graceDeadline);
     }
 
     /**
@@ -48,7 +48,7 @@ record ShutdownSequence(
      * so each partition is placed elsewhere and released as its worker ends. Any live node can own lanes, so this one
      * keeps relaying meanwhile.
      */
-    private void handOverChildren(long deadline) {
+    private void drainChildren(long deadline) {
         Future<?> calls = reconciler.stopChildren();
         if (!calls.isDone()) {
             membership.withdraw();
@@ -62,8 +62,8 @@ record ShutdownSequence(
     }
 
     /** Runs a store call that may block on another thread, and abandons it at the deadline. */
-    private boolean aside(String what, Runnable action, long deadline) {
-        Future<?> end = AsyncCalls.begin(platform, () -> {
+    private boolean runAsync(String what, Runnable action, long deadline) {
+        Future<?> end = AsyncCalls.submit(platform, () -> {
             quietly(what, action);
             return true;
         });

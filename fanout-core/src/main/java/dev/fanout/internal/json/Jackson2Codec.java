@@ -148,15 +148,15 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     @Override
     public void check(String json) {
         // Jackson checks a string's length only when the string is read, so a long document needs the full check.
-        boolean plain = json.length() <= strict.streamReadConstraints().getMaxStringLength()
-                && JsonbValidator.allTextFits(json);
+        boolean skipTextCheck = json.length() <= strict.streamReadConstraints().getMaxStringLength()
+                && JsonbValidator.isTriviallyStorable(json);
         try (JsonParser parser = strict.createParser(json)) {
             int roots = 0;
             int depth = 0;
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 roots += depth == 0 ? 1 : 0;
                 depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
-                check(token, parser, plain);
+                check(token, parser, skipTextCheck);
             }
             if (roots == 0 || depth != 0) {
                 throw new CodecException("there is no complete JSON document", null);
@@ -170,10 +170,10 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         }
     }
 
-    private void check(JsonToken token, JsonParser parser, boolean plain) throws IOException {
+    private void check(JsonToken token, JsonParser parser, boolean skipTextCheck) throws IOException {
         String refusal = switch (token) {
-            case VALUE_STRING, FIELD_NAME -> plain ? null : JsonbValidator.refusalOfText(parser.getText());
-            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> JsonbValidator.refusalOfNumber(parser.getText(), digits());
+            case VALUE_STRING, FIELD_NAME -> skipTextCheck ? null : JsonbValidator.checkText(parser.getText());
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> JsonbValidator.checkNumber(parser.getText(), digits());
             default -> null;
         };
         if (refusal != null) {

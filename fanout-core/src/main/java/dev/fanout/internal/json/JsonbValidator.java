@@ -10,7 +10,7 @@ public final class JsonbValidator {
     /** The limits of PostgreSQL's {@code numeric} type. */
     private static final int DIGITS_BEFORE_POINT = 131_072;
 
-    private static final int DIGITS_BEHIND_POINT = 16_383;
+    private static final int DIGITS_AFTER_POINT = 16_383;
 
     /** Jackson's default limit, which one more digit would exceed. The largest double has 309 digits. */
     private static final int READABLE_DIGITS = 1_000;
@@ -21,7 +21,7 @@ public final class JsonbValidator {
      * Fast path: returns true if no string in the document can be unstorable. NUL can occur only as an escape, and an
      * unpaired surrogate only as an escape or a surrogate character.
      */
-    static boolean allTextFits(String json) {
+    static boolean isTriviallyStorable(String json) {
         if (json.contains("\\u")) {
             return false;
         }
@@ -58,7 +58,7 @@ public final class JsonbValidator {
         char c = json.charAt(at);
         switch (c) {
             case ' ', '\t', '\n', '\r' -> {
-                keepApart(out, json, at + 1);
+                keepSeparatingSpace(out, json, at + 1);
             }
             case ',', ':' -> out.append(c).append(' ');
             case '"' -> {
@@ -84,7 +84,7 @@ public final class JsonbValidator {
      * Keeps white space between two values. A lenient codec may accept such invalid JSON, and dropping the space would
      * merge the values.
      */
-    private static void keepApart(StringBuilder out, String json, int next) {
+    private static void keepSeparatingSpace(StringBuilder out, String json, int next) {
         boolean behindValue = !out.isEmpty() && "[{ ".indexOf(out.charAt(out.length() - 1)) < 0;
         if (behindValue && next < json.length() && " \t\n\r,:]}".indexOf(json.charAt(next)) < 0) {
             out.append(' ');
@@ -123,7 +123,7 @@ public final class JsonbValidator {
     }
 
     /** Returns why the text can't be stored, or null if it can. */
-    static @Nullable String refusalOfText(String text) {
+    static @Nullable String checkText(String text) {
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (c == 0) {
@@ -144,7 +144,7 @@ public final class JsonbValidator {
      *
      * @param readable the maximum number of digits that the parser accepts
      */
-    static @Nullable String refusalOfNumber(String text, int readable) {
+    static @Nullable String checkNumber(String text, int readable) {
         Decimal number = Decimal.of(text);
         String refusal = number.refusal();
         if (refusal == null && number.printedDigits() > readable) {
@@ -185,7 +185,7 @@ public final class JsonbValidator {
 
         @Nullable
         String refusal() {
-            boolean fits = before <= DIGITS_BEFORE_POINT && behind() <= DIGITS_BEHIND_POINT;
+            boolean fits = before <= DIGITS_BEFORE_POINT && behind() <= DIGITS_AFTER_POINT;
             return fits ? null : "a number beyond PostgreSQL's numeric";
         }
 

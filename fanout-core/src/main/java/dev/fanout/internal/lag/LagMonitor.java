@@ -50,7 +50,7 @@ public final class LagMonitor implements Worker {
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(10);
 
     /** How many stuck resources a log message names; the status lists all. */
-    private static final int NAMED = 5;
+    private static final int MAX_LOGGED = 5;
 
     private final Distances distances;
     private final Predicate<Place> known;
@@ -59,30 +59,30 @@ public final class LagMonitor implements Worker {
     private final Platform platform;
     private final FanoutListener listener;
     private final Duration interval;
-    private final long silent;
+    private final long relayTimeout;
     private final RecentFailures recentFailures;
     private final ChildHostMonitor hosts;
     private final StarvationPublisher starvationPublisher;
     private final Duration leaseLength;
     private final Map<String, LagTrend> trends = new HashMap<>();
-    private final Map<Integer, Long> signs = new HashMap<>();
-    private final Map<String, State> told = new HashMap<>();
-    private final Map<String, Stand> stands = new HashMap<>();
+    private final Map<Integer, Long> lastRelayPolls = new HashMap<>();
+    private final Map<String, State> reported = new HashMap<>();
+    private final Map<String, Stall> stalls = new HashMap<>();
 
     /** The position of a cursor with pending events, and when it was first seen there. */
-    private record Stand(long position, long since) {}
+    private record Stall(long position, long since) {}
 
     /**
      * Creates a monitor without readings.
      *
      * @param known whether this process declares a child
-     * @param cutOff whether this process has lost its LISTEN connection
+     * @param listenLost whether this process has lost its LISTEN connection
      * @param warnings the throttle whose summaries the monitor flushes
      */
     public LagMonitor(
             Distances distances,
             Predicate<Place> known,
-            BooleanSupplier cutOff,
+            BooleanSupplier listenLost,
             LagLimits limits,
             Settings settings,
             Platform platform,
@@ -95,13 +95,13 @@ public final class LagMonitor implements Worker {
         this.hosts = new ChildHostMonitor(leaseLength);
         this.distances = distances;
         this.known = known;
-        this.listenOutageDetector = new ListenOutageDetector(cutOff, limits.late());
+        this.listenOutageDetector = new ListenOutageDetector(listenLost, limits.late());
         this.limits = limits;
         this.platform = platform;
         this.listener = listener;
         Duration third = limits.late().dividedBy(3);
         this.interval = third.compareTo(LONGEST_INTERVAL) < 0 ? third : LONGEST_INTERVAL;
-        this.silent = limits.late()
+        this.relayTimeout = limits.late()
                 .plus(settings.pollInterval())
                 .plus(settings.heartbeatInterval())
                 .toNanos();
@@ -115,8 +115,8 @@ public final class LagMonitor implements Worker {
     /** Discards earlier readings, so that the time for which the node was stopped does not count as a stall. */
     public synchronized void reset() {
         trends.clear();
-        signs.clear();
-        stands.clear();
+        lastRelayPolls.clear();
+        stalls.clear();
         hosts.reset();
     }
 
@@ -132,27 +132,27 @@ public final class LagMonitor implements Worker {
     public NextStep step() {
         recentFailures.warnings().flush();
         try {
-            look();
+            poll();
             return NextStep.after(interval);
         } catch (StoreUnavailableException down) {
             return NextStep.idleFor(interval);
         }
     }
 
-    private void look() {
-        List<Failed> news = recentFailures.news();
-        if (!news.isEmpty()) {
-            distances.failed(news);
-            recentFailures.stored(news);
+    private void poll() {
+        List<Failed> pending = recentFailures.pending();
+        if (!pending.isEmpty()) {
+            distances.failed(pending);
+            recentFailures.stored(pending);
         }
         Status status = read();
         starvationPublisher.clearExpired(platform.nanoTime());
         Map<String, Lag> lags = lags(status.lanes(), status.children());
-        tellOver(lags.keySet());
+        reportRemoved(lags.keySet());
         Map<String, Lag> stuck = new TreeMap<>();
         Map<String, Lag> moving = new TreeMap<>();
         lags.forEach((resource, lag) -> {
-            State before = told.put(resource, lag.state());
+            State before = reported.put(resource, lag.state());
             if (lag.state() == (before == null ? State.OK : before)) {
                 return;
             }
@@ -168,13 +168,13 @@ public final class LagMonitor implements Worker {
     }
 
     /** Reports OK for late resources that no longer exist, or the listener would never see their lag end. */
-    private void tellOver(Set<String> there) {
-        told.forEach((resource, state) -> {
+    private void reportRemoved(Set<String> there) {
+        reported.forEach((resource, state) -> {
             if (state != State.OK && !there.contains(resource)) {
                 listener.lagChanged(resource, new Lag(0, Duration.ZERO, State.OK));
             }
         });
-        told.keySet().retainAll(there);
+        reported.keySet().retainAll(there);
     }
 
     /** Logs one message, however many resources an outage has stopped. */
@@ -183,40 +183,43 @@ public final class LagMonitor implements Worker {
             LOG.warn(
                     text,
                     lags.size(),
-                    lags.entrySet().stream().limit(NAMED).map(Object::toString).toList());
+                    lags.entrySet().stream()
+                            .limit(MAX_LOGGED)
+                            .map(Object::toString)
+                            .toList());
         }
     }
 
     /** Reads and classifies the current lag. */
     public Status read() {
         try {
-            return judge(distances.read());
+            return classify(distances.read());
         } catch (StoreUnavailableException down) {
             listenOutageDetector.outage();
             throw down;
         }
     }
 
-    private synchronized Status judge(Reading reading) {
+    private synchronized Status classify(Reading reading) {
         // Read the clock under the lock: concurrent readings can complete in either order.
         long now = platform.nanoTime();
         Set<String> stuck = new HashSet<>(hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now));
         stuck.addAll(starvationPublisher.starved(reading.places(), now));
         Status status = new Status(
-                reading.lanes().stream().map(lane -> judge(lane, now)).toList(),
+                reading.lanes().stream().map(lane -> classify(lane, now)).toList(),
                 reading.places().stream()
                         .filter(known)
-                        .map(place -> judge(place, stuck, now))
+                        .map(place -> classify(place, stuck, now))
                         .toList(),
                 reading.historyFrom(),
-                listenOutageDetector.judge(now),
+                listenOutageDetector.check(now),
                 reading.places().stream()
                         .filter(known.negate())
-                        .map(place -> judge(place, stuck, now))
+                        .map(place -> classify(place, stuck, now))
                         .toList());
         Set<String> there = lags(status.lanes(), status.allChildren()).keySet();
         trends.keySet().retainAll(there);
-        stands.keySet().retainAll(there);
+        stalls.keySet().retainAll(there);
         return status;
     }
 
@@ -228,8 +231,8 @@ public final class LagMonitor implements Worker {
                         && place.age().compareTo(leaseLength) > 0);
     }
 
-    private Status.Lane judge(Lane lane, long now) {
-        State state = lagTrend(resource(lane.lane())).judge(now, lane.waiting(), lane.age());
+    private Status.Lane classify(Lane lane, long now) {
+        State state = lagTrend(resource(lane.lane())).classify(now, lane.waiting(), lane.age());
         return new Status.Lane(
                 lane.lane(),
                 new Lag(lane.waiting(), lane.age(), isAlive(lane, now) ? state : State.STUCK),
@@ -240,11 +243,11 @@ public final class LagMonitor implements Worker {
 
     /** If no node reports a relay, measures the silence from the last report, or else from the first reading. */
     private boolean isAlive(Lane lane, long now) {
-        lane.silence().ifPresent(silence -> signs.put(lane.lane(), now - silence.toNanos()));
-        return now - signs.computeIfAbsent(lane.lane(), first -> now) < silent;
+        lane.silence().ifPresent(silence -> lastRelayPolls.put(lane.lane(), now - silence.toNanos()));
+        return now - lastRelayPolls.computeIfAbsent(lane.lane(), first -> now) < relayTimeout;
     }
 
-    private Status.Child judge(Place place, Set<String> stuck, long now) {
+    private Status.Child classify(Place place, Set<String> stuck, long now) {
         Lag lag = lag(place, now);
         Counts counts = place.cursor().counts();
         return new Status.Child(
@@ -273,7 +276,7 @@ public final class LagMonitor implements Worker {
     private Lag lag(Place place, long now) {
         Duration age = age(place, now);
         long level = place.due() - place.ofHistory().examined();
-        State state = lagTrend(resource(place.child(), place.partition())).judge(now, level, age);
+        State state = lagTrend(resource(place.child(), place.partition())).classify(now, level, age);
         return new Lag(place.due() + place.ofHistory().unfilled(), age, state);
     }
 
@@ -284,11 +287,11 @@ public final class LagMonitor implements Worker {
     private Duration age(Place place, long now) {
         String resource = resource(place.child(), place.partition());
         long position = place.cursor().position();
-        Stand known = stands.get(resource);
+        Stall known = stalls.get(resource);
         if (place.due() == 0) {
-            stands.remove(resource);
+            stalls.remove(resource);
         } else if (known == null || known.position() != position) {
-            stands.put(resource, new Stand(position, now));
+            stalls.put(resource, new Stall(position, now));
         } else if (now - known.since() > place.age().toNanos()) {
             return Duration.ofNanos(now - known.since());
         }

@@ -41,13 +41,13 @@ final class LagTrend {
      * @param events the backlog, relative to any baseline: only its changes matter
      * @param age the age of the oldest pending event
      */
-    State judge(long now, long events, Duration age) {
+    State classify(long now, long events, Duration age) {
         boolean late = isLate(age);
-        forget(now);
+        evictSamples(now);
         if (!late || isFalling(events)) {
             fellAt = now;
         }
-        remember(now, events);
+        addSample(now, events);
         state = !late ? State.OK : now - fellAt < limits.stuck().toNanos() ? State.BURST : State.STUCK;
         return state;
     }
@@ -64,7 +64,7 @@ final class LagTrend {
     }
 
     /** Keeps the newest sample that is old enough to compare with, and all later ones. */
-    private void forget(long now) {
+    private void evictSamples(long now) {
         Sample first = samples.pollFirst();
         while (!samples.isEmpty() && now - samples.getFirst().at() >= span) {
             first = samples.removeFirst();
@@ -74,7 +74,7 @@ final class LagTrend {
         }
     }
 
-    private void remember(long now, long events) {
+    private void addSample(long now, long events) {
         Sample last = samples.peekLast();
         if (last == null || now - last.at() >= span / SAMPLES) {
             samples.addLast(new Sample(now, events));

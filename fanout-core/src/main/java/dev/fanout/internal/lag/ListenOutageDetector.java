@@ -14,29 +14,29 @@ final class ListenOutageDetector {
 
     private static final SafeLogger LOG = SafeLogger.of(ListenOutageDetector.class);
 
-    private final BooleanSupplier cutOff;
-    private final long patience;
+    private final BooleanSupplier connectionLost;
+    private final long gracePeriod;
     private OptionalLong since = OptionalLong.empty();
-    private boolean deaf;
+    private boolean reported;
 
-    ListenOutageDetector(BooleanSupplier cutOff, Duration patience) {
-        this.cutOff = cutOff;
-        this.patience = patience.toNanos();
+    ListenOutageDetector(BooleanSupplier connectionLost, Duration gracePeriod) {
+        this.connectionLost = connectionLost;
+        this.gracePeriod = gracePeriod.toNanos();
     }
 
     /** Returns whether the LISTEN connection has been down too long. Called after a successful query. */
-    synchronized boolean judge(long now) {
-        if (!cutOff.getAsBoolean()) {
+    synchronized boolean check(long now) {
+        if (!connectionLost.getAsBoolean()) {
             since = OptionalLong.empty();
-            deaf = false;
+            reported = false;
         } else if (since.isEmpty()) {
             since = OptionalLong.of(now);
-        } else if (!deaf && now - since.getAsLong() >= patience) {
-            deaf = true;
+        } else if (!reported && now - since.getAsLong() >= gracePeriod) {
+            reported = true;
             LOG.warn("the database answers, but the listener can't connect, so events are found by polling only:"
                     + " check the server's connection limits and the direct connection that bypasses the pool");
         }
-        return deaf;
+        return reported;
     }
 
     /** Restarts the timer after a failed query. */

@@ -11,9 +11,9 @@ import java.util.Map;
 public final class RecentFailures {
 
     private final WarningThrottle warnings;
-    private final Map<Place, Failed> news = new LinkedHashMap<>();
+    private final Map<PartitionKey, Failed> pending = new LinkedHashMap<>();
 
-    private record Place(int attachment, int partition) {}
+    private record PartitionKey(int attachment, int partition) {}
 
     public RecentFailures(WarningThrottle warnings) {
         this.warnings = warnings;
@@ -26,15 +26,15 @@ public final class RecentFailures {
 
     /** Records a failure, replacing the partition's previous one. */
     public synchronized void add(Failed failed) {
-        news.put(new Place(failed.attachment(), failed.partition()), failed);
+        pending.put(new PartitionKey(failed.attachment(), failed.partition()), failed);
     }
 
-    synchronized List<Failed> news() {
-        return List.copyOf(news.values());
+    synchronized List<Failed> pending() {
+        return List.copyOf(pending.values());
     }
 
     /** Removes the stored failures, and keeps any that have replaced them since. */
     synchronized void stored(List<Failed> failures) {
-        news.values().removeAll(failures);
+        pending.values().removeAll(failures);
     }
 }

@@ -18,16 +18,16 @@ public final class CacheInvalidation {
         this.logCache = logCache;
     }
 
-    public void raise() {
-        asOf.set(logCache.clearings());
+    public void request() {
+        asOf.set(logCache.clearCount());
     }
 
-    public boolean isRaised() {
+    public boolean isRequested() {
         return asOf.get() != NONE;
     }
 
     /** Clears the shared cache, unless it was cleared since the invalidation was requested. */
-    public void settle() {
+    public void apply() {
         logCache.clearOnce(asOf.getAndSet(NONE));
     }
 }

@@ -26,7 +26,7 @@ public record CursorStores<T>(
     }
 
     /** Returns a copy that reads a sequential source, such as the history, in place of the log. */
-    public CursorStores<T> paged(Log pages, Cursors<T> places) {
-        return new CursorStores<>(pages, places, parked, queues, clock, true);
+    public CursorStores<T> paged(Log pages, Cursors<T> pagedCursors) {
+        return new CursorStores<>(pages, pagedCursors, parked, queues, clock, true);
     }
 }

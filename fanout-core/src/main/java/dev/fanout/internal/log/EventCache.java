@@ -22,16 +22,16 @@ import java.util.Set;
 public final class EventCache {
 
     /** The capacity: a few thousand typical events, and a small part of any heap. */
-    private static final long BYTES = 8L << 20;
+    private static final long MAX_BYTES = 8L << 20;
 
     /** Estimated bytes per event, excluding the payload. */
     private static final int OVERHEAD = 512;
 
     private final Claims claims;
-    private final Map<Entry, LogRecord> kept = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Entry, LogRecord> cache = new LinkedHashMap<>(16, 0.75f, true);
     private long bytes;
     private long invalidations;
-    private long keptGeneration;
+    private long cachedGeneration;
 
     /** The tenant sequence of an event depends on the stream, so queues do not share entries. */
     private record Entry(String queue, Key key) {}
@@ -66,9 +66,9 @@ public final class EventCache {
     /** Returns a counter that rises whenever data read earlier may be stale, and empties the cache if it has risen. */
     public synchronized long generation() {
         long now = invalidations + claims.generation();
-        if (now != keptGeneration) {
-            keptGeneration = now;
-            kept.clear();
+        if (now != cachedGeneration) {
+            cachedGeneration = now;
+            cache.clear();
             bytes = 0;
         }
         return now;
@@ -85,7 +85,7 @@ public final class EventCache {
             generation = generation();
             for (Claim item : items) {
                 Key key = Key.of(item);
-                LogRecord known = kept.get(new Entry(queue, key));
+                LogRecord known = cache.get(new Entry(queue, key));
                 if (known == null) {
                     missing.put(key, item);
                 } else {
@@ -95,7 +95,7 @@ public final class EventCache {
         }
         if (!missing.isEmpty()) {
             List<LogRecord> read = read(List.copyOf(missing.values()), unreadable);
-            read.forEach(record -> events.put(keep(queue, record, generation), record.event()));
+            read.forEach(record -> events.put(put(queue, record, generation), record.event()));
             others = !read.isEmpty();
         }
         return new Found(events, unreadable, others);
@@ -117,13 +117,15 @@ public final class EventCache {
         }
     }
 
-    private synchronized Key keep(String queue, LogRecord record, long readIn) {
+    private synchronized Key put(String queue, LogRecord record, long readIn) {
         Key key = new Key(record.entityNo(), record.event().version());
-        if (readIn == generation() && weight(record) <= BYTES / 4 && kept.put(new Entry(queue, key), record) == null) {
+        if (readIn == generation()
+                && weight(record) <= MAX_BYTES / 4
+                && cache.put(new Entry(queue, key), record) == null) {
             bytes += weight(record);
         }
-        Iterator<LogRecord> eldest = kept.values().iterator();
-        while (bytes > BYTES) {
+        Iterator<LogRecord> eldest = cache.values().iterator();
+        while (bytes > MAX_BYTES) {
             bytes -= weight(eldest.next());
             eldest.remove();
         }

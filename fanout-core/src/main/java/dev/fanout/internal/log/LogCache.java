@@ -44,9 +44,9 @@ public final class LogCache {
         void grown();
     }
 
-    private record Place(StreamPartition partition, long position) {}
+    private record BatchKey(StreamPartition partition, long position) {}
 
-    private record Slab(List<LogRecord> records, long bytes) {
+    private record CachedBatch(List<LogRecord> records, long bytes) {
 
         long first() {
             return records.get(0).position();
@@ -58,7 +58,7 @@ public final class LogCache {
     }
 
     private static final class Partition {
-        private final TreeMap<Long, Slab> slabs = new TreeMap<>();
+        private final TreeMap<Long, CachedBatch> slabs = new TreeMap<>();
         private long growths;
         private long tail = -1;
         private long tailAsOf = -1;
@@ -69,11 +69,11 @@ public final class LogCache {
     private final int slabRecords;
     private final long maxBytes;
     private final Map<StreamPartition, Partition> partitions = new HashMap<>();
-    private final LinkedHashMap<Place, Slab> byUse = new LinkedHashMap<>(64, 0.75f, true);
-    private final ReadCoalescer reading = new ReadCoalescer();
+    private final LinkedHashMap<BatchKey, CachedBatch> byUse = new LinkedHashMap<>(64, 0.75f, true);
+    private final ReadCoalescer readCoalescer = new ReadCoalescer();
     private final Set<Reader> readers = new CopyOnWriteArraySet<>();
     private long bytes;
-    private long clearings;
+    private long clearCount;
 
     /** Creates an empty cache, sized by the settings. */
     public LogCache(Settings settings) {
@@ -122,9 +122,9 @@ public final class LogCache {
             partition.tail = tail;
             partition.tailAsOf = partition.growths;
             partition.awaited = false;
-            keep(at, records);
+            put(at, records);
         }
-        tell(at);
+        notifyReaders(at);
     }
 
     /**
@@ -177,13 +177,13 @@ public final class LogCache {
     private List<LogRecord> read(
             StreamPartition at, long from, int limit, boolean ahead, Supplier<List<LogRecord>> log) {
         while (true) {
-            List<LogRecord> known = known(at, from, limit);
+            List<LogRecord> known = cached(at, from, limit);
             if (!known.isEmpty() || awaits(at, from)) {
                 return known;
             }
             Supplier<Log.Slab> slab = () -> new Log.Slab(log.get(), Optional.empty());
-            Optional<Log.Slab> answer =
-                    reading.read(at, from, limit, Duration.ZERO, growths(at), () -> readLog(at, from, ahead, slab));
+            Optional<Log.Slab> answer = readCoalescer.read(
+                    at, from, limit, Duration.ZERO, growths(at), () -> readLog(at, from, ahead, slab));
             if (answer.isPresent()) {
                 return answer.get().records();
             }
@@ -192,7 +192,8 @@ public final class LogCache {
 
     /** Reads and caches the records that are due. Concurrent readers with the same delay share one query. */
     Log.Slab readDue(StreamPartition at, long from, int limit, Duration delay, Supplier<Log.Slab> log) {
-        return reading.read(at, from, limit, delay, growths(at), () -> readLog(at, from, false, log))
+        return readCoalescer
+                .read(at, from, limit, delay, growths(at), () -> readLog(at, from, false, log))
                 .orElseGet(log);
     }
 
@@ -205,11 +206,11 @@ public final class LogCache {
         long asOf;
         synchronized (this) {
             growths = partition(at).growths;
-            asOf = clearings;
+            asOf = clearCount;
         }
         Log.Slab read = log.get();
         synchronized (this) {
-            if (asOf != clearings) {
+            if (asOf != clearCount) {
                 // The cache was cleared during the read, so the result may be stale.
                 return read;
             }
@@ -221,7 +222,7 @@ public final class LogCache {
                 }
             } else if (ahead || readersOf(at) > 1) {
                 // A single cursor never reads a record twice, so caching would not help it.
-                keep(at, read.records());
+                put(at, read.records());
             }
         }
         return read;
@@ -245,25 +246,25 @@ public final class LogCache {
     }
 
     /** Returns how often the cache was cleared, for {@link #clearOnce}. */
-    synchronized long clearings() {
-        return clearings;
+    synchronized long clearCount() {
+        return clearCount;
     }
 
     /**
      * Clears the cache, unless it was cleared since {@code asOf}. One event invalidates all cursors at once; if each
      * cleared what the others had just reloaded, each would query the log separately.
      *
-     * @param asOf the value of {@link #clearings} when the invalidation was requested
+     * @param asOf the value of {@link #clearCount} when the invalidation was requested
      */
     synchronized void clearOnce(long asOf) {
-        if (asOf == clearings) {
+        if (asOf == clearCount) {
             clear();
         }
     }
 
     /** Drops all cached records and tails. */
     public synchronized void clear() {
-        clearings++;
+        clearCount++;
         partitions.values().forEach(partition -> {
             partition.slabs.clear();
             partition.tail = -1;
@@ -283,17 +284,17 @@ public final class LogCache {
     }
 
     /** Returns the cached records from a position on. Joins adjacent batches, because publications are often small. */
-    synchronized List<LogRecord> known(StreamPartition at, long from, int limit) {
+    synchronized List<LogRecord> cached(StreamPartition at, long from, int limit) {
         Partition partition = partition(at);
         List<LogRecord> found = new ArrayList<>();
         long next = from;
         while (found.size() < limit) {
-            Map.Entry<Long, Slab> entry = partition.slabs.floorEntry(next);
+            Map.Entry<Long, CachedBatch> entry = partition.slabs.floorEntry(next);
             if (entry == null || entry.getValue().end() <= next) {
                 return found;
             }
-            Slab slab = entry.getValue();
-            byUse.get(new Place(at, slab.first()));
+            CachedBatch slab = entry.getValue();
+            byUse.get(new BatchKey(at, slab.first()));
             int begin = (int) (next - slab.first());
             int end = Math.min(slab.records().size(), begin + limit - found.size());
             found.addAll(slab.records().subList(begin, end));
@@ -303,35 +304,35 @@ public final class LogCache {
     }
 
     /** Adds the records that are not yet cached. */
-    private void keep(StreamPartition at, List<LogRecord> records) {
-        TreeMap<Long, Slab> slabs = partition(at).slabs;
+    private void put(StreamPartition at, List<LogRecord> records) {
+        TreeMap<Long, CachedBatch> slabs = partition(at).slabs;
         List<LogRecord> rest = dense(records);
         while (!rest.isEmpty()) {
             long first = rest.get(0).position();
-            Map.Entry<Long, Slab> before = slabs.floorEntry(first);
+            Map.Entry<Long, CachedBatch> before = slabs.floorEntry(first);
             long covered =
                     before == null ? first : Math.max(first, before.getValue().end());
             Long after = slabs.ceilingKey(covered);
             int begin = (int) Math.min(rest.size(), covered - first);
             int end = after == null ? rest.size() : (int) Math.min(rest.size(), after - first);
             if (begin < end) {
-                add(at, new Slab(List.copyOf(rest.subList(begin, end)), bytesOf(rest.subList(begin, end))));
+                add(at, new CachedBatch(List.copyOf(rest.subList(begin, end)), bytesOf(rest.subList(begin, end))));
             }
             rest = rest.subList(Math.max(begin, end), rest.size());
         }
-        dropOldest();
+        evict();
     }
 
-    private void add(StreamPartition at, Slab slab) {
+    private void add(StreamPartition at, CachedBatch slab) {
         partition(at).slabs.put(slab.first(), slab);
-        byUse.put(new Place(at, slab.first()), slab);
+        byUse.put(new BatchKey(at, slab.first()), slab);
         bytes += slab.bytes();
     }
 
-    private void dropOldest() {
+    private void evict() {
         var oldest = byUse.entrySet().iterator();
         while (bytes > maxBytes && oldest.hasNext()) {
-            Map.Entry<Place, Slab> entry = oldest.next();
+            Map.Entry<BatchKey, CachedBatch> entry = oldest.next();
             oldest.remove();
             partition(entry.getKey().partition()).slabs.remove(entry.getKey().position());
             bytes -= entry.getValue().bytes();
@@ -350,7 +351,7 @@ public final class LogCache {
         return partitions.computeIfAbsent(at, p -> new Partition());
     }
 
-    private void tell(StreamPartition at) {
+    private void notifyReaders(StreamPartition at) {
         for (Reader reader : readers) {
             if (reader.partition().equals(at)) {
                 reader.grown();

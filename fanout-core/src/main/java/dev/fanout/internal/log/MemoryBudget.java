@@ -48,9 +48,9 @@ public final class MemoryBudget {
      * Returns how many of a batch's {@link Settings#slabRecords()} slots a record occupies, for callers that collect
      * records singly.
      */
-    public int places(LogRecord record) {
-        long places = 1 + (weight(record) * settings.slabRecords() - 1) / slabBytes();
-        return (int) Math.min(places, settings.slabRecords());
+    public int slots(LogRecord record) {
+        long slots = 1 + (weight(record) * settings.slabRecords() - 1) / slabBytes();
+        return (int) Math.min(slots, settings.slabRecords());
     }
 
     /** Returns the bytes per cursor. Two batches must fit into the shared cache, or prefetching could not work. */

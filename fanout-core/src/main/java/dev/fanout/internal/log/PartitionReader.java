@@ -48,8 +48,8 @@ public final class PartitionReader {
     }
 
     /** Sets whether a server crash would be reported, so that cached records can be trusted until then. */
-    public void trust(boolean told) {
-        isTrusted = told;
+    public void setTrusted(boolean trusted) {
+        isTrusted = trusted;
     }
 
     public boolean isTrusted() {
@@ -63,7 +63,7 @@ public final class PartitionReader {
 
     /** Reads consecutive records from a position on, at most {@code limit} records and {@code bytes} bytes. */
     public Log.Slab read(long position, int limit, int bytes) {
-        Log.Slab slab = marked(shared(position, limit, bytes));
+        Log.Slab slab = marked(readThroughCache(position, limit, bytes));
         lastOfSlab = isTrusted ? null : last(slab);
         return slab;
     }
@@ -72,8 +72,9 @@ public final class PartitionReader {
      * Reads beyond the batch. Returns nothing if the record at {@code position} has expired, because only the cursor
      * counts lost records.
      */
-    public Log.Slab readOn(long position, int limit, int bytes) {
-        Log.Slab next = marked(isTrusted ? shared(position, limit, bytes) : confirmed(position, limit, bytes));
+    public Log.Slab readBeyond(long position, int limit, int bytes) {
+        Log.Slab next =
+                marked(isTrusted ? readThroughCache(position, limit, bytes) : readVerified(position, limit, bytes));
         boolean isGone = !next.records().isEmpty() && next.records().get(0).position() > position;
         return isGone ? new Log.Slab(List.of(), Optional.empty()) : next;
     }
@@ -86,8 +87,8 @@ public final class PartitionReader {
      * Reads from the log. MUST verify that the records read earlier are still there: after an unreported crash, other
      * events may hold those positions, and later events of their entities would be delivered before them.
      */
-    private Log.Slab confirmed(long position, int limit, int bytes) {
-        Log.Slab next = stored(position, limit, bytes);
+    private Log.Slab readVerified(long position, int limit, int bytes) {
+        Log.Slab next = readLog(position, limit, bytes);
         confirm(lastOfSlab);
         confirm(furthest);
         LogRecord last = last(next);
@@ -117,16 +118,19 @@ public final class PartitionReader {
     }
 
     /** Resets the furthest record that the lookahead has read. */
-    public void forget() {
+    public void reset() {
         furthest = null;
     }
 
-    private Log.Slab shared(long position, int limit, int bytes) {
+    private Log.Slab readThroughCache(long position, int limit, int bytes) {
         if (!delay.isZero()) {
             return due(position, limit, bytes);
         }
         List<LogRecord> records = logCache.read(
-                partition, position, limit, () -> stored(position, limit, bytes).records());
+                partition,
+                position,
+                limit,
+                () -> readLog(position, limit, bytes).records());
         return new Log.Slab(within(bytes, records), Optional.empty());
     }
 
@@ -144,9 +148,9 @@ public final class PartitionReader {
     }
 
     private Log.Slab due(long position, int limit, int bytes) {
-        List<LogRecord> known = within(bytes, logCache.known(partition, position, limit));
+        List<LogRecord> known = within(bytes, logCache.cached(partition, position, limit));
         if (known.isEmpty()) {
-            return logCache.readDue(partition, position, limit, delay, () -> stored(position, limit, bytes));
+            return logCache.readDue(partition, position, limit, delay, () -> readLog(position, limit, bytes));
         }
         Instant published = clock.get().minus(delay);
         List<LogRecord> due = known.stream()
@@ -154,7 +158,7 @@ public final class PartitionReader {
                 .toList();
         // MUST verify against the log: a record that a crash undid was published again later, and is not due yet.
         if (!due.isEmpty() && !isStored(due.get(due.size() - 1))) {
-            return stored(position, limit, bytes);
+            return readLog(position, limit, bytes);
         }
         return new Log.Slab(
                 due,
@@ -164,7 +168,7 @@ public final class PartitionReader {
                         .map(next -> Duration.between(published, next.committedAt())));
     }
 
-    private Log.Slab stored(long position, int limit, int bytes) {
+    private Log.Slab readLog(long position, int limit, int bytes) {
         return log.read(partition, position, limit, bytes, delay);
     }
 
@@ -172,14 +176,14 @@ public final class PartitionReader {
      * Prefetches records into the cache on another thread. Ignores a failure, which the next regular read will hit and
      * report.
      */
-    public void ahead(long position, int limit, int bytes, Platform platform) {
+    public void prefetch(long position, int limit, int bytes, Platform platform) {
         if (delay.isZero()) {
-            CompletableFuture<List<LogRecord>> unused = AsyncCalls.begin(
+            CompletableFuture<List<LogRecord>> unused = AsyncCalls.submit(
                     platform,
                     () -> logCache.readAhead(
                             partition,
                             position,
-                            () -> stored(position, limit, bytes).records()));
+                            () -> readLog(position, limit, bytes).records()));
         }
     }
 }

@@ -14,12 +14,12 @@ import java.util.function.Supplier;
 /** Lets concurrent reads of the same log position share one query. Thread-safe. */
 final class ReadCoalescer {
 
-    private final Map<Place, Reading> reading = new ConcurrentHashMap<>();
+    private final Map<ReadKey, PendingRead> inFlight = new ConcurrentHashMap<>();
 
-    private record Place(StreamPartition partition, long position, Duration delay) {}
+    private record ReadKey(StreamPartition partition, long position, Duration delay) {}
 
     /** A read in flight, with the partition's growth count at its start. */
-    private record Reading(long growths, CompletableFuture<Log.Slab> answer) {}
+    private record PendingRead(long growths, CompletableFuture<Log.Slab> result) {}
 
     /**
      * Queries the log, or waits for an equal query in flight.
@@ -32,13 +32,13 @@ final class ReadCoalescer {
      */
     Optional<Log.Slab> read(
             StreamPartition at, long from, int limit, Duration delay, long growths, Supplier<Log.Slab> log) {
-        Place place = new Place(at, from, delay);
-        Reading mine = new Reading(growths, new CompletableFuture<>());
-        Reading others = reading.putIfAbsent(place, mine);
+        ReadKey readKey = new ReadKey(at, from, delay);
+        PendingRead mine = new PendingRead(growths, new CompletableFuture<>());
+        PendingRead others = inFlight.putIfAbsent(readKey, mine);
         if (others == null) {
-            return Optional.of(read(place, mine, log));
+            return Optional.of(read(readKey, mine, log));
         }
-        Log.Slab joined = joined(others.answer());
+        Log.Slab joined = joined(others.result());
         if (joined.records().isEmpty() && others.growths() < growths) {
             return Optional.empty();
         }
@@ -49,15 +49,15 @@ final class ReadCoalescer {
     }
 
     /** Runs the query. Unregisters it before waking the waiters, so that a waiter that retries starts a new one. */
-    private Log.Slab read(Place place, Reading mine, Supplier<Log.Slab> log) {
+    private Log.Slab read(ReadKey readKey, PendingRead mine, Supplier<Log.Slab> log) {
         try {
             Log.Slab records = log.get();
-            reading.remove(place);
-            mine.answer().complete(records);
+            inFlight.remove(readKey);
+            mine.result().complete(records);
             return records;
         } catch (RuntimeException | Error failure) {
-            reading.remove(place);
-            mine.answer().completeExceptionally(failure);
+            inFlight.remove(readKey);
+            mine.result().completeExceptionally(failure);
             throw failure;
         }
     }

@@ -39,11 +39,11 @@ final class ReplayMarker {
         return earlier.versions().isEmpty()
                 ? records
                 : records.stream()
-                        .map(record -> isRepeat(record, earlier) ? record.asReplayed() : record)
+                        .map(record -> isReplay(record, earlier) ? record.asReplayed() : record)
                         .toList();
     }
 
-    private static boolean isRepeat(LogRecord record, Earlier earlier) {
+    private static boolean isReplay(LogRecord record, Earlier earlier) {
         return record.event().version() <= earlier.versions().getOrDefault(record.entityNo(), 0L);
     }
 }

@@ -15,38 +15,38 @@ import java.time.Duration;
 public final class CallSizer {
 
     /** A call shorter than this causes no noticeable delay. */
-    private static final long SHORT = Duration.ofNanos(100_000).toNanos();
+    private static final long NEGLIGIBLE_NANOS = Duration.ofNanos(100_000).toNanos();
 
     /** After this many calls with several events, the next call probes with one. */
-    private static final int FORGETTING = 16;
+    private static final int PROBE_INTERVAL = 16;
 
     private int size = 1;
     private int calls;
-    private long alone;
-    private long another;
+    private long singleEventNanos;
+    private long extraEventNanos;
 
     int size() {
-        return calls < FORGETTING ? size : 1;
+        return calls < PROBE_INTERVAL ? size : 1;
     }
 
     /** Returns the estimated nanoseconds of a call with one event. */
-    long alone() {
-        return alone;
+    long singleEventNanos() {
+        return singleEventNanos;
     }
 
     /** Records the duration of a call with {@code count} events. */
     void took(int count, long nanos) {
         calls = count == 1 ? 0 : calls + 1;
         if (count == 1 || 2 * count <= size) {
-            long one = Math.max(1, nanos - (count - 1) * another);
-            alone = alone == 0 ? one : Math.min(one, 2 * alone);
+            long one = Math.max(1, nanos - (count - 1) * extraEventNanos);
+            singleEventNanos = singleEventNanos == 0 ? one : Math.min(one, 2 * singleEventNanos);
         } else {
-            another = Math.min(alone, Math.max(0, nanos - alone) / (count - 1));
+            extraEventNanos = Math.min(singleEventNanos, Math.max(0, nanos - singleEventNanos) / (count - 1));
         }
         if (size == 1) {
-            another -= another / FORGETTING;
+            extraEventNanos -= extraEventNanos / PROBE_INTERVAL;
         }
-        long most = Math.max(SHORT, alone * 3 / 4) / Math.max(1, another);
+        long most = Math.max(NEGLIGIBLE_NANOS, singleEventNanos * 3 / 4) / Math.max(1, extraEventNanos);
         size = (int) Math.max(1, Math.min(most, Math.max(size, 2L * count)));
     }
 }

@@ -21,26 +21,26 @@ import java.util.Set;
  * events need not wait, and only their results can distinguish a poison event from an outage. They are settled ahead of
  * the cursor. An entity that fails there also enters backoff, and is selected again when its retry is due.
  *
- * <p>Invariant: each record between the cursor and {@code seen} is settled, or its entity is in {@code passed} with
+ * <p>Invariant: each record between the cursor and {@code scannedTo} is settled, or its entity is in {@code firstSkipped} with
  * that position or an earlier one.
  */
 public final class RetryLookahead {
 
     /** With more failing entities than this the target is probably down, so only a few new entities are probed. */
-    private static final int MANY_HELD = 100;
+    private static final int OUTAGE_THRESHOLD = 100;
 
-    private static final int FEW = 8;
+    private static final int OUTAGE_PROBES = 8;
 
     /** The maximum number of batches to scan in one step. The next step resumes the scan. */
-    private static final int SLABS_AT_ONCE = 16;
+    private static final int MAX_BATCHES_PER_SCAN = 16;
 
     private final PartitionReader partitionReader;
     private final Settings settings;
     private final MemoryBudget memoryBudget;
     /** The position of the first skipped record of each entity. */
-    private final Map<Long, Long> passed = new HashMap<>();
+    private final Map<Long, Long> firstSkipped = new HashMap<>();
 
-    private long seen;
+    private long scannedTo;
     private Optional<Duration> dueIn = Optional.empty();
 
     public RetryLookahead(PartitionReader partitionReader, Settings settings, MemoryBudget memoryBudget) {
@@ -50,16 +50,16 @@ public final class RetryLookahead {
     }
 
     /** Returns whether all unsettled records belong to failing entities. */
-    public static boolean isNeeded(List<LogRecord> records, Set<Long> held, Map<Long, Disposition> settled) {
-        return !held.isEmpty()
+    public static boolean isNeeded(List<LogRecord> records, Set<Long> failing, Map<Long, Disposition> settled) {
+        return !failing.isEmpty()
                 && !records.isEmpty()
                 && records.stream()
-                        .allMatch(one -> held.contains(one.entityNo()) || settled.containsKey(one.position()));
+                        .allMatch(one -> failing.contains(one.entityNo()) || settled.containsKey(one.position()));
     }
 
     /** Returns whether the limit of records settled ahead of the cursor is reached. */
     public boolean isFull(Map<Long, Disposition> settled) {
-        return settled.size() >= TenantLookahead.SLABS_AHEAD * settings.slabRecords();
+        return settled.size() >= TenantLookahead.MAX_BATCHES_AHEAD * settings.slabRecords();
     }
 
     /**
@@ -67,46 +67,46 @@ public final class RetryLookahead {
      * have not failed have separate quotas, so retries cannot starve the latter.
      *
      * @param slab the batch at the cursor
-     * @param held the failing entities
+     * @param failing the failing entities
      * @param waiting those whose backoff has not expired
      * @param settled the records settled ahead of the cursor, by position
-     * @param most each quota, in {@linkplain MemoryBudget#places record slots}
+     * @param most each quota, in {@linkplain MemoryBudget#slots record slots}
      */
-    public List<LogRecord> others(
-            List<LogRecord> slab, Set<Long> held, Set<Long> waiting, Map<Long, Disposition> settled, int most) {
+    public List<LogRecord> scan(
+            List<LogRecord> slab, Set<Long> failing, Set<Long> waiting, Map<Long, Disposition> settled, int most) {
         List<LogRecord> unsettled = slab.stream()
                 .filter(one -> !settled.containsKey(one.position()))
                 .toList();
-        Set<Long> left = new HashSet<>(waiting);
-        unsettled.forEach(one -> left.add(one.entityNo()));
-        comeBack(left);
+        Set<Long> blocked = new HashSet<>(waiting);
+        unsettled.forEach(one -> blocked.add(one.entityNo()));
+        rewind(blocked);
         // The next batch may be smaller.
-        unsettled.forEach(this::pass);
-        seen = Math.max(seen, slab.get(slab.size() - 1).position() + 1);
-        long from = seen;
-        int allowed = held.size() > MANY_HELD ? Math.min(FEW, most) : most;
-        int strangers = allowed;
-        int known = most;
+        unsettled.forEach(this::skip);
+        scannedTo = Math.max(scannedTo, slab.get(slab.size() - 1).position() + 1);
+        long from = scannedTo;
+        int allowed = failing.size() > OUTAGE_THRESHOLD ? Math.min(OUTAGE_PROBES, most) : most;
+        int freshQuota = allowed;
+        int retryQuota = most;
         List<LogRecord> others = new ArrayList<>();
-        for (int read = 0; read < SLABS_AT_ONCE; read++) {
-            Log.Slab next = partitionReader.readOn(from, memoryBudget.slabRecords(), memoryBudget.slabBytes());
+        for (int read = 0; read < MAX_BATCHES_PER_SCAN; read++) {
+            Log.Slab next = partitionReader.readBeyond(from, memoryBudget.slabRecords(), memoryBudget.slabBytes());
             dueIn = next.dueIn();
             if (next.records().isEmpty()) {
                 return others;
             }
             for (LogRecord record : next.records()) {
-                boolean isHeld = held.contains(record.entityNo());
+                boolean isFailing = failing.contains(record.entityNo());
                 if (settled.containsKey(record.position())) {
                     continue;
                 }
-                if (left.contains(record.entityNo()) || (isHeld && known <= 0)) {
-                    left.add(record.entityNo());
-                    pass(record);
-                } else if (isHeld) {
-                    known -= memoryBudget.places(record);
+                if (blocked.contains(record.entityNo()) || (isFailing && retryQuota <= 0)) {
+                    blocked.add(record.entityNo());
+                    skip(record);
+                } else if (isFailing) {
+                    retryQuota -= memoryBudget.slots(record);
                     others.add(record);
-                } else if (strangers > 0) {
-                    strangers -= memoryBudget.places(record);
+                } else if (freshQuota > 0) {
+                    freshQuota -= memoryBudget.slots(record);
                     others.add(record);
                 } else {
                     return others;
@@ -114,8 +114,8 @@ public final class RetryLookahead {
             }
             from = next.records().get(next.records().size() - 1).position() + 1;
             if (others.isEmpty()) {
-                seen = from;
-            } else if (strangers < allowed) {
+                scannedTo = from;
+            } else if (freshQuota < allowed) {
                 return others;
             }
         }
@@ -123,17 +123,17 @@ public final class RetryLookahead {
         return others;
     }
 
-    private void pass(LogRecord record) {
-        passed.merge(record.entityNo(), record.position(), Math::min);
+    private void skip(LogRecord record) {
+        firstSkipped.merge(record.entityNo(), record.position(), Math::min);
     }
 
     /** Rewinds the scan to the first skipped record of each entity that is deliverable again. */
-    private void comeBack(Set<Long> left) {
-        passed.entrySet().removeIf(one -> {
-            if (left.contains(one.getKey())) {
+    private void rewind(Set<Long> blocked) {
+        firstSkipped.entrySet().removeIf(one -> {
+            if (blocked.contains(one.getKey())) {
                 return false;
             }
-            seen = Math.min(seen, one.getValue());
+            scannedTo = Math.min(scannedTo, one.getValue());
             return true;
         });
     }
@@ -144,13 +144,13 @@ public final class RetryLookahead {
     }
 
     /** Returns the position that the scan has reached. */
-    public long seen() {
-        return seen;
+    public long scannedTo() {
+        return scannedTo;
     }
 
     /** Resets the scan. */
-    public void forget() {
-        passed.clear();
-        seen = 0;
+    public void reset() {
+        firstSkipped.clear();
+        scannedTo = 0;
     }
 }

@@ -20,31 +20,31 @@ import java.util.Set;
 public final class TenantInterleaver {
 
     /** A shorter trailing run is not split off, because the extra call would cost more than it saves. */
-    static final int WORTH_A_SHARE = 64;
+    static final int MIN_TRAILING_CHUNK = 64;
 
     private TenantInterleaver() {}
 
     /** Interleaves events that are in log order, and returns them as one or two chunks. */
-    public static List<List<Due>> shares(List<Due> due) {
-        if (isOfOne(due)) {
+    public static List<List<Due>> chunks(List<Due> due) {
+        if (isSingleTenant(due)) {
             return List.of(due);
         }
-        List<Due> inTurns = inTurns(due, Set.of());
-        int rest = lastOfOne(inTurns);
-        return inTurns.size() - rest < WORTH_A_SHARE
-                ? List.of(inTurns)
-                : List.of(inTurns.subList(0, rest), inTurns.subList(rest, inTurns.size()));
+        List<Due> interleaved = roundRobin(due, Set.of());
+        int rest = trailingRunStart(interleaved);
+        return interleaved.size() - rest < MIN_TRAILING_CHUNK
+                ? List.of(interleaved)
+                : List.of(interleaved.subList(0, rest), interleaved.subList(rest, interleaved.size()));
     }
 
     /**
      * Interleaves events for a slow child, which receives only a prefix of them in this step.
      *
      * @param due events in log order
-     * @param crowd the noisy tenants, which get only every second turn. If empty, a tenant with more than half of the
+     * @param noisyTenants the noisy tenants, which get only every second turn. If empty, a tenant with more than half of the
      *     events counts as noisy
      */
-    public static List<Due> order(List<Due> due, Set<String> crowd) {
-        return inTurns(due, crowd.isEmpty() ? busiest(due) : crowd);
+    public static List<Due> order(List<Due> due, Set<String> noisyTenants) {
+        return roundRobin(due, noisyTenants.isEmpty() ? busiest(due) : noisyTenants);
     }
 
     private static Set<String> busiest(List<Due> due) {
@@ -54,12 +54,12 @@ public final class TenantInterleaver {
         return counts.keySet();
     }
 
-    private static boolean isOfOne(List<Due> due) {
-        return lastOfOne(due) == 0;
+    private static boolean isSingleTenant(List<Due> due) {
+        return trailingRunStart(due) == 0;
     }
 
     /** Returns the start index of the trailing run of one tenant's events. */
-    static int lastOfOne(List<Due> due) {
+    static int trailingRunStart(List<Due> due) {
         int first = due.size();
         while (first > 0 && tenant(due.get(first - 1)).equals(tenant(due.get(due.size() - 1)))) {
             first--;
@@ -67,11 +67,11 @@ public final class TenantInterleaver {
         return first;
     }
 
-    private static List<Due> inTurns(List<Due> due, Set<String> crowd) {
+    private static List<Due> roundRobin(List<Due> due, Set<String> noisyTenants) {
         Map<String, Integer> turns = new HashMap<>();
         List<List<Due>> rounds = new ArrayList<>();
         for (Due one : due) {
-            int turn = turns.merge(tenant(one), crowd.contains(tenant(one)) ? 2 : 1, Integer::sum);
+            int turn = turns.merge(tenant(one), noisyTenants.contains(tenant(one)) ? 2 : 1, Integer::sum);
             while (turn > rounds.size()) {
                 rounds.add(new ArrayList<>());
             }

@@ -22,36 +22,36 @@ import java.util.stream.Stream;
  * backlog. These events are settled ahead of the cursor.
  *
  * <p>Each record is scanned once, and scanning takes at most a quarter of the cursor's time. Events of the noisy
- * tenants ({@link #crowd()}) are left to the cursor.
+ * tenants ({@link #noisyTenants()}) are left to the cursor.
  *
- * <p>Invariant: each record between {@code begun} and {@code seen} is settled, is buffered here, or belongs to a noisy
+ * <p>Invariant: each record between {@code begun} and {@code scannedTo} is settled, is buffered here, or belongs to a noisy
  * tenant. A tenant that was skipped once MUST stay skipped until the cursor has caught up. Otherwise a later event of
  * an entity would be delivered first, and the gate would drop the earlier one.
  */
 public final class TenantLookahead {
 
     /** When the buffer overflows, a tenant is noisy if it has more than the batch size divided by this. */
-    private static final int CROWDING = 8;
+    private static final int NOISY_DIVISOR = 8;
 
     /**
      * How many batches may be settled ahead of the cursor. Their dispositions stay in memory until the cursor passes
      * them.
      */
-    static final int SLABS_AHEAD = 8;
+    static final int MAX_BATCHES_AHEAD = 8;
 
     /** The pause after a scan, as a multiple of the scan's duration. */
-    private static final int REST = 3;
+    private static final int PAUSE_FACTOR = 3;
 
     private final PartitionReader partitionReader;
     private final Settings settings;
     private final MemoryBudget memoryBudget;
     private final Platform platform;
-    private final Set<String> crowd = new HashSet<>();
-    private final List<LogRecord> waiting = new ArrayList<>();
-    private final List<LogRecord> newcomers = new ArrayList<>();
+    private final Set<String> noisyTenants = new HashSet<>();
+    private final List<LogRecord> buffer = new ArrayList<>();
+    private final List<LogRecord> arrivals = new ArrayList<>();
     private long begun;
-    private long seen;
-    private Deadline rest;
+    private long scannedTo;
+    private Deadline pause;
 
     public TenantLookahead(
             PartitionReader partitionReader, Settings settings, MemoryBudget memoryBudget, Platform platform) {
@@ -59,17 +59,17 @@ public final class TenantLookahead {
         this.settings = settings;
         this.memoryBudget = memoryBudget;
         this.platform = platform;
-        this.rest = new Deadline(platform.nanoTime(), Duration.ZERO);
+        this.pause = new Deadline(platform.nanoTime(), Duration.ZERO);
     }
 
     /** Returns the noisy tenants, which the scan skips. */
-    public Set<String> crowd() {
-        return crowd;
+    public Set<String> noisyTenants() {
+        return noisyTenants;
     }
 
     /** Returns the position that the scan has reached. */
-    public long seen() {
-        return seen;
+    public long scannedTo() {
+        return scannedTo;
     }
 
     /**
@@ -80,20 +80,20 @@ public final class TenantLookahead {
      * @param settled the records settled ahead of the cursor, by position
      * @return records in log order, possibly of failing or parked entities
      */
-    public List<LogRecord> behind(long cursor, long end, Map<Long, Disposition> settled) {
-        if (end < begun || end >= seen) {
-            forget();
+    public List<LogRecord> beyondBatch(long cursor, long end, Map<Long, Disposition> settled) {
+        if (end < begun || end >= scannedTo) {
+            reset();
             begun = end;
-            seen = end;
+            scannedTo = end;
         }
-        waiting.removeIf(record -> record.position() < cursor || settled.containsKey(record.position()));
-        lookOn(settled);
-        newcomers.clear();
-        return waiting.stream().filter(record -> record.position() >= end).toList();
+        buffer.removeIf(record -> record.position() < cursor || settled.containsKey(record.position()));
+        scanIfDue(settled);
+        arrivals.clear();
+        return buffer.stream().filter(record -> record.position() >= end).toList();
     }
 
     /**
-     * Returns the records found since {@link #behind} or the last non-empty result, unless all belong to {@code
+     * Returns the records found since {@link #beyondBatch} or the last non-empty result, unless all belong to {@code
      * tenant}.
      *
      * @param tenant the tenant whose events are next
@@ -101,83 +101,85 @@ public final class TenantLookahead {
      * @return records in log order. The caller MUST plan them all before it calls again, or an entity's later event
      *     would come first
      */
-    public List<LogRecord> newcomers(String tenant, Map<Long, Disposition> settled) {
-        lookOn(settled);
-        if (newcomers.stream().allMatch(one -> tenant(one).equals(tenant))) {
+    public List<LogRecord> arrivals(String tenant, Map<Long, Disposition> settled) {
+        scanIfDue(settled);
+        if (arrivals.stream().allMatch(one -> tenant(one).equals(tenant))) {
             return List.of();
         }
-        List<LogRecord> come = List.copyOf(newcomers);
-        newcomers.clear();
-        return come;
+        List<LogRecord> arrived = List.copyOf(arrivals);
+        arrivals.clear();
+        return arrived;
     }
 
-    private void lookOn(Map<Long, Disposition> settled) {
+    private void scanIfDue(Map<Long, Disposition> settled) {
         long now = platform.nanoTime();
-        if (rest.left(now).isZero() && room() > 0 && settled.size() < SLABS_AHEAD * settings.slabRecords()) {
-            look();
+        if (pause.remaining(now).isZero()
+                && freeSlots() > 0
+                && settled.size() < MAX_BATCHES_AHEAD * settings.slabRecords()) {
+            scan();
             long done = platform.nanoTime();
-            rest = new Deadline(done, Duration.ofNanos(REST * (done - now)));
+            pause = new Deadline(done, Duration.ofNanos(PAUSE_FACTOR * (done - now)));
         }
     }
 
     /**
      * Returns the free slots of the buffer, which holds half a batch. The other half is for the records at the cursor.
      */
-    private int room() {
-        return settings.slabRecords() / 2 - places(waiting.stream());
+    private int freeSlots() {
+        return settings.slabRecords() / 2 - slots(buffer.stream());
     }
 
-    private int places(Stream<LogRecord> records) {
-        return (int) Math.min(records.mapToLong(memoryBudget::places).sum(), Integer.MAX_VALUE);
+    private int slots(Stream<LogRecord> records) {
+        return (int) Math.min(records.mapToLong(memoryBudget::slots).sum(), Integer.MAX_VALUE);
     }
 
-    private void look() {
+    private void scan() {
         List<LogRecord> page = partitionReader
-                .readOn(seen, memoryBudget.slabRecords(), memoryBudget.slabBytes())
+                .readBeyond(scannedTo, memoryBudget.slabRecords(), memoryBudget.slabBytes())
                 .records();
-        if (places(page.stream().filter(this::mayPass)) > room()) {
-            leaveOut(page);
+        if (slots(page.stream().filter(this::isQuiet)) > freeSlots()) {
+            excludeNoisyTenants(page);
         }
-        int room = room();
+        int freeSlots = freeSlots();
         for (LogRecord record : page) {
-            if (mayPass(record)) {
-                room -= memoryBudget.places(record);
-                if (room < 0) {
+            if (isQuiet(record)) {
+                freeSlots -= memoryBudget.slots(record);
+                if (freeSlots < 0) {
                     return;
                 }
-                waiting.add(record);
-                newcomers.add(record);
+                buffer.add(record);
+                arrivals.add(record);
             }
-            seen = record.position() + 1;
+            scannedTo = record.position() + 1;
         }
     }
 
     /** Marks the tenants with many records as noisy, and drops their records from the buffer. */
-    private void leaveOut(List<LogRecord> page) {
+    private void excludeNoisyTenants(List<LogRecord> page) {
         Map<String, Integer> counts = new HashMap<>();
-        Stream.concat(waiting.stream(), page.stream().filter(this::mayPass))
-                .forEach(record -> counts.merge(tenant(record), memoryBudget.places(record), Integer::sum));
-        int many = settings.slabRecords() / CROWDING;
+        Stream.concat(buffer.stream(), page.stream().filter(this::isQuiet))
+                .forEach(record -> counts.merge(tenant(record), memoryBudget.slots(record), Integer::sum));
+        int many = settings.slabRecords() / NOISY_DIVISOR;
         counts.forEach((tenant, count) -> {
             if (count > many) {
-                crowd.add(tenant);
+                noisyTenants.add(tenant);
             }
         });
-        waiting.removeIf(record -> !mayPass(record));
-        newcomers.removeIf(record -> !mayPass(record));
+        buffer.removeIf(record -> !isQuiet(record));
+        arrivals.removeIf(record -> !isQuiet(record));
     }
 
-    private boolean mayPass(LogRecord record) {
-        return !crowd.contains(tenant(record));
+    private boolean isQuiet(LogRecord record) {
+        return !noisyTenants.contains(tenant(record));
     }
 
     /** Resets the scan. */
-    public void forget() {
-        crowd.clear();
-        waiting.clear();
-        newcomers.clear();
+    public void reset() {
+        noisyTenants.clear();
+        buffer.clear();
+        arrivals.clear();
         begun = 0;
-        seen = 0;
+        scannedTo = 0;
     }
 
     private static String tenant(LogRecord record) {

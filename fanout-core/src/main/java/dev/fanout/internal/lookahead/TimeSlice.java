@@ -22,56 +22,60 @@ public final class TimeSlice implements Iterator<List<Due>> {
     /**
      * Target duration of a slice. It bounds the wait of a shutdown, and of new events that the lookahead cannot see.
      */
-    private static final long LONGEST = Duration.ofMillis(50).toNanos();
+    private static final long TARGET_NANOS = Duration.ofMillis(50).toNanos();
 
     /** Target event count of a slice. It bounds the checkpoint write that a new event may have to wait for. */
-    private static final int MOST = 128;
+    private static final int TARGET_EVENTS = 128;
 
     private final CallSizer callSizer;
-    private final long least;
-    private final UnaryOperator<List<Due>> joined;
+    private final long minNanos;
+    private final UnaryOperator<List<Due>> mergeArrivals;
     private final Platform platform;
     private final long begun;
     private List<Due> due;
-    private int alone;
+    private int trailingRunStart;
     private int next;
-    private int settled;
-    private int owed;
-    private int passed;
-    private int handed;
+    private int nextJoinIndex;
+    private int callsBeforeJoin;
+    private int deliveredCount;
+    private int inFlight;
     private long since;
 
     /**
      * Starts a slice.
      *
      * @param due the events, in delivery order
-     * @param besides the overhead of a step, in nanoseconds
-     * @param joined merges new arrivals into the remaining events. Returns the same list if there are none, and an
+     * @param overheadNanos the overhead of a step, in nanoseconds
+     * @param mergeArrivals merges new arrivals into the remaining events. Returns the same list if there are none, and an
      *     empty list to end the slice
      */
     public TimeSlice(
-            List<Due> due, CallSizer callSizer, long besides, UnaryOperator<List<Due>> joined, Platform platform) {
+            List<Due> due,
+            CallSizer callSizer,
+            long overheadNanos,
+            UnaryOperator<List<Due>> mergeArrivals,
+            Platform platform) {
         this.due = due;
-        this.alone = TenantInterleaver.lastOfOne(due);
-        this.owed = alone == 0 ? 1 : 2;
+        this.trailingRunStart = TenantInterleaver.trailingRunStart(due);
+        this.callsBeforeJoin = trailingRunStart == 0 ? 1 : 2;
         this.callSizer = callSizer;
-        this.least = besides + callSizer.alone();
-        this.joined = joined;
+        this.minNanos = overheadNanos + callSizer.singleEventNanos();
+        this.mergeArrivals = mergeArrivals;
         this.platform = platform;
         this.begun = platform.nanoTime();
     }
 
     @Override
     public boolean hasNext() {
-        if (handed > 0) {
-            callSizer.took(handed, platform.nanoTime() - since);
-            handed = 0;
+        if (inFlight > 0) {
+            callSizer.took(inFlight, platform.nanoTime() - since);
+            inFlight = 0;
         }
-        if (passed > 0 && next < due.size()) {
+        if (deliveredCount > 0 && next < due.size()) {
             if (isOver()) {
                 return false;
             }
-            if (next >= settled && owed <= 0) {
+            if (next >= nextJoinIndex && callsBeforeJoin <= 0) {
                 join();
             }
         }
@@ -80,7 +84,7 @@ public final class TimeSlice implements Iterator<List<Due>> {
 
     private boolean isOver() {
         long worked = platform.nanoTime() - begun;
-        return worked >= least && (worked >= LONGEST || passed >= MOST);
+        return worked >= minNanos && (worked >= TARGET_NANOS || deliveredCount >= TARGET_EVENTS);
     }
 
     private void join() {
@@ -89,20 +93,20 @@ public final class TimeSlice implements Iterator<List<Due>> {
         if (order != left) {
             String displaced = TenantInterleaver.tenant(left.get(0));
             due = order;
-            alone = TenantInterleaver.lastOfOne(order);
+            trailingRunStart = TenantInterleaver.trailingRunStart(order);
             next = 0;
-            owed = 2;
-            settled = 1;
-            while (settled < due.size()
-                    && !TenantInterleaver.tenant(due.get(settled - 1)).equals(displaced)) {
-                settled++;
+            callsBeforeJoin = 2;
+            nextJoinIndex = 1;
+            while (nextJoinIndex < due.size()
+                    && !TenantInterleaver.tenant(due.get(nextJoinIndex - 1)).equals(displaced)) {
+                nextJoinIndex++;
             }
         }
     }
 
     private List<Due> orderOf(List<Due> left) {
         try {
-            return joined.apply(left);
+            return mergeArrivals.apply(left);
         } catch (RuntimeException | OutOfMemoryError failure) {
             // MUST NOT abort the step before delivered events are checkpointed. The next step hits the same failure.
             return List.of();
@@ -119,10 +123,10 @@ public final class TimeSlice implements Iterator<List<Due>> {
             throw new NoSuchElementException();
         }
         int first = next;
-        next = Math.min(first + callSizer.size(), first < alone ? alone : due.size());
-        handed = next - first;
-        passed += handed;
-        owed--;
+        next = Math.min(first + callSizer.size(), first < trailingRunStart ? trailingRunStart : due.size());
+        inFlight = next - first;
+        deliveredCount += inFlight;
+        callsBeforeJoin--;
         since = platform.nanoTime();
         return due.subList(first, next);
     }

@@ -20,10 +20,10 @@ final class DepthQuota {
 
     private final Queues queues;
     private final int partitions;
-    private final Map<Long, Places> left = new HashMap<>();
+    private final Map<Long, Remaining> left = new HashMap<>();
 
     /** The remaining quota, and the limit that it was computed for. */
-    private record Places(int left, int limit) {}
+    private record Remaining(int left, int limit) {}
 
     DepthQuota(Queues queues, int partitions) {
         this.queues = queues;
@@ -38,11 +38,11 @@ final class DepthQuota {
      *     write
      */
     @Nullable
-    State take(Subscriber one, int unwritten) {
+    State reserve(Subscriber one, int unwritten) {
         if (one.depthLimit() == Integer.MAX_VALUE) {
             return null;
         }
-        Places known = left.get(one.no());
+        Remaining known = left.get(one.no());
         int places = known == null || known.limit() != one.depthLimit() ? 0 : known.left();
         if (places == 0) {
             if (unwritten > 0) {
@@ -50,7 +50,7 @@ final class DepthQuota {
             }
             places = share(one);
         }
-        left.put(one.no(), new Places(Math.max(0, places - 1), one.depthLimit()));
+        left.put(one.no(), new Remaining(Math.max(0, places - 1), one.depthLimit()));
         return places > 0 ? null : State.SATURATED;
     }
 

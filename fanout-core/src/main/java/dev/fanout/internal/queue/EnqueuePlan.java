@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class EnqueuePlan {
 
     /** Caps the items per step, however many instances match an event. */
-    static final int MOST = 10_000;
+    static final int MAX_ITEMS = 10_000;
 
     private final ChildFilter childFilter;
     private final FilterRetries filterRetries;
@@ -45,7 +45,7 @@ final class EnqueuePlan {
     private final Platform platform;
     private final List<Item> items = new ArrayList<>();
     private final Map<Long, Integer> taken = new HashMap<>();
-    private final Map<Long, Behind> fallen = new TreeMap<>();
+    private final Map<Long, Behind> lagging = new TreeMap<>();
     private final Map<List<Long>, Block> blocks = new LinkedHashMap<>();
     private final List<Item> undecided = new ArrayList<>();
     private final List<Decided> decided = new ArrayList<>();
@@ -96,7 +96,7 @@ final class EnqueuePlan {
      */
     void offerAll(List<LogRecord> records, Function<LogRecord, Collection<Subscriber>> candidates) {
         calls.run(() -> {
-            while (!remaining.isEmpty() || (offered < records.size() && !isOver())) {
+            while (!remaining.isEmpty() || (offered < records.size() && !isFull())) {
                 LogRecord record = records.get(offered);
                 if (remaining.isEmpty()) {
                     remaining.addAll(candidates.apply(record));
@@ -119,7 +119,7 @@ final class EnqueuePlan {
      * Enqueues a record that matches the instance's declarative filter, unless a block, function or limit prevents it.
      */
     private void offer(Subscriber one, LogRecord record) {
-        if (fallen.containsKey(one.no())) {
+        if (lagging.containsKey(one.no())) {
             return;
         }
         if (isBlocked(one, record.entityNo())) {
@@ -128,7 +128,7 @@ final class EnqueuePlan {
         }
         if (functionOf(one) != null && (hung || calls.mustWait(one))) {
             // The next call may hang too, and a shutdown or lost lease must not wait for all of them.
-            fall(one, record, State.CATCHING_UP);
+            fallBehind(one, record, State.CATCHING_UP);
             return;
         }
         long begun = calls.begun(one, record.event());
@@ -142,9 +142,9 @@ final class EnqueuePlan {
             failed(one, record, failure, begun);
             return;
         }
-        State without = put(one, record);
-        if (without != null) {
-            fall(one, record, without);
+        State refusal = put(one, record);
+        if (refusal != null) {
+            fallBehind(one, record, refusal);
         }
     }
 
@@ -175,11 +175,11 @@ final class EnqueuePlan {
             block(block, one, record, failure);
             return false;
         }
-        State without = put(one, record);
-        if (without == State.SATURATED) {
+        State refusal = put(one, record);
+        if (refusal == State.SATURATED) {
             filterRetries.saturated(one.no());
         }
-        return without == null;
+        return refusal == null;
     }
 
     void decided(Decided events) {
@@ -192,7 +192,7 @@ final class EnqueuePlan {
     }
 
     private boolean passes(Subscriber one, LogRecord record) throws Throwable {
-        if (!childFilter.passesWords(record.event())) {
+        if (!childFilter.passesDeclarative(record.event())) {
             return false;
         }
         Predicate<Event> function = functionOf(one);
@@ -205,7 +205,7 @@ final class EnqueuePlan {
         FilterRetryState filterRetryState = filterRetries.of(one.no());
         if (filterRetryState.isDown() && record.position() >= requeuedBelow) {
             int times = filterRetryState.stopped();
-            fallen.put(
+            lagging.put(
                     one.no(),
                     new Behind(
                             one.no(), record.position(), State.FAILING, one.change(), times, Throwables.text(failure)));
@@ -230,14 +230,14 @@ final class EnqueuePlan {
         failures.add(failure);
     }
 
-    /** Adds an item if the quota allows, and returns the result of {@link DepthQuota#take}. */
+    /** Adds an item if the quota allows, and returns the result of {@link DepthQuota#reserve}. */
     private @Nullable State put(Subscriber one, LogRecord record) {
-        State without = depthQuota.take(one, taken.getOrDefault(one.no(), 0));
-        if (without == null) {
+        State refusal = depthQuota.reserve(one, taken.getOrDefault(one.no(), 0));
+        if (refusal == null) {
             items.add(item(one, record));
             taken.merge(one.no(), 1, Integer::sum);
         }
-        return without;
+        return refusal;
     }
 
     private static Item item(Subscriber one, LogRecord record) {
@@ -253,20 +253,20 @@ final class EnqueuePlan {
         return ofQueue == null ? one::accepts : ofQueue.and(one::accepts);
     }
 
-    private void fall(Subscriber one, LogRecord record, State why) {
+    private void fallBehind(Subscriber one, LogRecord record, State why) {
         if (record.position() < requeuedBelow) {
             blocks.put(
                     List.of(one.no(), record.entityNo()),
                     new Block(one.no(), record.entityNo(), 0, false, "requeued events wait for their turn"));
             undecided.add(item(one, record));
         } else {
-            fallen.put(one.no(), new Behind(one.no(), record.position(), why, one.change(), 0, null));
+            lagging.put(one.no(), new Behind(one.no(), record.position(), why, one.change(), 0, null));
         }
     }
 
     /** Returns whether further records must wait for the next step. */
-    boolean isOver() {
-        return hung || items.size() + undecided.size() >= MOST;
+    boolean isFull() {
+        return hung || items.size() + undecided.size() >= MAX_ITEMS;
     }
 
     /** Returns the items to enqueue, in log order. */
@@ -275,13 +275,13 @@ final class EnqueuePlan {
     }
 
     /** Returns the instances that fall behind, by number. */
-    Map<Long, Behind> fallen() {
-        return fallen;
+    Map<Long, Behind> lagging() {
+        return lagging;
     }
 
     /** Returns the instances that fall behind, with their positions capped at the cursor. */
-    List<Behind> fallenBy(long cursor) {
-        return fallen.values().stream()
+    List<Behind> laggingAtMost(long cursor) {
+        return lagging.values().stream()
                 .map(one -> new Behind(
                         one.instance(),
                         Math.min(one.position(), cursor),

@@ -96,7 +96,7 @@ final class FilterCalls {
         }
         CompletableFuture<Boolean> end;
         do {
-            end = AsyncCalls.begin(platform, () -> watched(loop));
+            end = AsyncCalls.submit(platform, () -> watched(loop));
         } while (!awaitOrDetach(end));
         try {
             end.join();

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class FilterRetries {
 
     /** A step retries at most this many entities, with at most {@link #PAGE} events each. */
-    private static final int ENTITIES = 64;
+    private static final int MAX_ENTITIES = 64;
 
     private static final int PAGE = 256;
 
@@ -27,7 +27,7 @@ final class FilterRetries {
     private final Blocks store;
     private final Backoff backoff;
     private final Platform platform;
-    private final Map<Long, FilterRetryState> troubles = new TreeMap<>();
+    private final Map<Long, FilterRetryState> states = new TreeMap<>();
 
     /** The latest instance change that was known when the blocks were read. */
     private long asOf = -1;
@@ -43,9 +43,9 @@ final class FilterRetries {
     /** Loads the blocks unless the cache is current. A requeue or discard counts as a change of its instance. */
     void read() {
         long known = queueContext.subscriptions().known();
-        if (asOf < 0 || troubles.keySet().stream().anyMatch(this::hasChanged)) {
+        if (asOf < 0 || states.keySet().stream().anyMatch(this::hasChanged)) {
             List<Blocks.Block> stored = store.of(queueContext.attachment().child(), partition);
-            troubles.values().forEach(FilterRetryState::forget);
+            states.values().forEach(FilterRetryState::clearBlocks);
             stored.forEach(block -> of(block.instance()).stored(block));
             asOf = known;
         }
@@ -57,23 +57,23 @@ final class FilterRetries {
     }
 
     /** Forces the next {@link #read} to reload the blocks. */
-    void forget() {
+    void invalidate() {
         asOf = -1;
     }
 
     FilterRetryState of(long instance) {
-        return troubles.computeIfAbsent(
+        return states.computeIfAbsent(
                 instance,
                 first -> new FilterRetryState(
                         new RetryTracker(new ChildHealth(), queueContext.settings(), backoff), platform.nanoTime()));
     }
 
     boolean blocks(long instance, long entity) {
-        return troubles.containsKey(instance) && of(instance).blocks(entity);
+        return states.containsKey(instance) && of(instance).blocks(entity);
     }
 
     void succeeded(long instance, long entity) {
-        if (troubles.containsKey(instance)) {
+        if (states.containsKey(instance)) {
             of(instance).succeeded(entity);
         }
     }
@@ -84,7 +84,7 @@ final class FilterRetries {
         changes.decided().stream()
                 .filter(one -> one.upTo() == Decided.ALL)
                 .forEach(one -> of(one.instance()).freed(one.entityNo()));
-        troubles.values().removeIf(FilterRetryState::isOver);
+        states.values().removeIf(FilterRetryState::isEmpty);
     }
 
     /**
@@ -94,22 +94,22 @@ final class FilterRetries {
         long now = platform.nanoTime();
         int tried = 0;
         NextStep nextStep = NextStep.ON_SIGNAL;
-        for (Map.Entry<Long, FilterRetryState> trouble : troubles.entrySet()) {
-            Subscriber one = queueContext.subscriptions().find(trouble.getKey());
+        for (Map.Entry<Long, FilterRetryState> entry : states.entrySet()) {
+            Subscriber one = queueContext.subscriptions().find(entry.getKey());
             if (one != null && enqueuePlan.mustWait(one)) {
                 continue;
             }
             for (long entity :
-                    one == null ? trouble.getValue().all() : trouble.getValue().due(now)) {
-                if (tried++ == ENTITIES || enqueuePlan.isOver()) {
+                    one == null ? entry.getValue().all() : entry.getValue().due(now)) {
+                if (tried++ == MAX_ENTITIES || enqueuePlan.isFull()) {
                     return NextStep.NOW;
                 }
-                if (!retry(trouble.getKey(), one, entity, enqueuePlan)) {
+                if (!retry(entry.getKey(), one, entity, enqueuePlan)) {
                     break;
                 }
             }
             nextStep = nextStep.orSooner(
-                    trouble.getValue().nextStep(now, queueContext.settings().reconcileInterval()));
+                    entry.getValue().nextStep(now, queueContext.settings().reconcileInterval()));
         }
         return tried > 0 ? NextStep.NOW : nextStep;
     }
@@ -134,13 +134,13 @@ final class FilterRetries {
 
     /** Re-evaluates the declarative filter, which may have changed. */
     private boolean wants(Subscriber one, LogRecord record) {
-        return queueContext.subscriptions().wanting(record.event()).stream().anyMatch(other -> other.no() == one.no());
+        return queueContext.subscriptions().matching(record.event()).stream().anyMatch(other -> other.no() == one.no());
     }
 
     /** Suspends retries for an instance whose queue is full. */
     void saturated(long instance) {
         of(instance)
-                .rest(platform.nanoTime()
+                .pauseUntil(platform.nanoTime()
                         + queueContext.settings().reconcileInterval().toNanos());
     }
 }

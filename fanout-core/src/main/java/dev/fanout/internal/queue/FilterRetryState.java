@@ -24,28 +24,28 @@ import java.util.stream.Stream;
  */
 final class FilterRetryState {
 
-    /** A function is considered down after this many consecutive failures, or after {@link #PROBING} spent in them. */
-    private static final int IN_A_ROW = 16;
+    /** A function is considered down after this many consecutive failures, or after {@link #MAX_FAILING_NANOS} spent in them. */
+    private static final int MAX_CONSECUTIVE_FAILURES = 16;
 
-    private static final long PROBING = Duration.ofSeconds(1).toNanos();
+    private static final long MAX_FAILING_NANOS = Duration.ofSeconds(1).toNanos();
 
     /** Caps the blocked entities, because each is kept in memory. */
-    private static final int MOST = 10_000;
+    private static final int MAX_BLOCKED = 10_000;
 
     /** A retry waits this multiple of the failed attempt's duration, because all instances share the thread. */
-    private static final int REST = 4;
+    private static final int PAUSE_FACTOR = 4;
 
     private final RetryTracker retryTracker;
     private final Set<Long> retried = new LinkedHashSet<>();
     private final Set<Long> parked = new HashSet<>();
-    private int inARow;
+    private int consecutiveFailures;
     private long probed;
     private int outages;
-    private long restsUntil;
+    private long pausedUntil;
 
     FilterRetryState(RetryTracker retryTracker, long now) {
         this.retryTracker = retryTracker;
-        this.restsUntil = now;
+        this.pausedUntil = now;
     }
 
     boolean blocks(long entity) {
@@ -53,20 +53,22 @@ final class FilterRetryState {
     }
 
     void succeeded(long entity) {
-        retryTracker.succeeded(entity, retryTracker.alarms());
-        inARow = 0;
+        retryTracker.succeeded(entity, retryTracker.failureSequence());
+        consecutiveFailures = 0;
         probed = 0;
         outages = 0;
     }
 
     /** Returns whether the next failing entity should stop the whole instance. */
     boolean isDown() {
-        return inARow >= IN_A_ROW || probed > PROBING || retried.size() + parked.size() >= MOST;
+        return consecutiveFailures >= MAX_CONSECUTIVE_FAILURES
+                || probed > MAX_FAILING_NANOS
+                || retried.size() + parked.size() >= MAX_BLOCKED;
     }
 
     /** Records that the whole instance stops. Returns how often it has stopped since the last success. */
     int stopped() {
-        inARow = 0;
+        consecutiveFailures = 0;
         probed = 0;
         return ++outages;
     }
@@ -76,33 +78,33 @@ final class FilterRetryState {
      * event.
      */
     Block failed(long instance, LogRecord record, Outcome failure, long begun, long now) {
-        inARow++;
+        consecutiveFailures++;
         probed += now - begun;
         return new Block(
                 instance,
                 record.entityNo(),
                 retryTracker.failed(record, failure, now),
                 false,
-                DeliveryResult.why(failure));
+                DeliveryResult.describe(failure));
     }
 
     /** Records a failed retry of an undecided event, and parks the entity if it is poison. */
     Block failedAgain(long instance, LogRecord record, Outcome failure, long begun, long now) {
-        restsUntil = now + REST * (now - begun);
+        pausedUntil = now + PAUSE_FACTOR * (now - begun);
         int attempts = retryTracker.failed(record, failure, now);
         boolean isPoison = retryTracker.takeIfPoison(record.entityNo(), now, retried.size() == 1);
-        return new Block(instance, record.entityNo(), attempts, isPoison, DeliveryResult.why(failure));
+        return new Block(instance, record.entityNo(), attempts, isPoison, DeliveryResult.describe(failure));
     }
 
     /** Suspends retries until the given time. */
-    void rest(long until) {
-        restsUntil = until;
+    void pauseUntil(long until) {
+        pausedUntil = until;
     }
 
     /** Returns the entities due for a retry, least recently tried first. */
     List<Long> due(long now) {
-        Set<Long> waiting = retryTracker.waiting(now);
-        return restsUntil - now > 0
+        Set<Long> waiting = retryTracker.inBackoff(now);
+        return pausedUntil - now > 0
                 ? List.of()
                 : retried.stream().filter(one -> !waiting.contains(one)).toList();
     }
@@ -116,12 +118,13 @@ final class FilterRetryState {
      * Returns when to check again if nothing is due. Polls while entities are parked, to find requeue and discard
      * requests.
      */
-    NextStep nextStep(long now, Duration look) {
-        Optional<Duration> retry =
-                restsUntil - now > 0 ? Optional.of(Duration.ofNanos(restsUntil - now)) : retryTracker.next(now);
+    NextStep nextStep(long now, Duration pollInterval) {
+        Optional<Duration> retry = pausedUntil - now > 0
+                ? Optional.of(Duration.ofNanos(pausedUntil - now))
+                : retryTracker.nextRetryIn(now);
         return retry.map(NextStep::after)
                 .orElse(NextStep.ON_SIGNAL)
-                .orSooner(parked.isEmpty() ? NextStep.ON_SIGNAL : NextStep.after(look));
+                .orSooner(parked.isEmpty() ? NextStep.ON_SIGNAL : NextStep.after(pollInterval));
     }
 
     /** Caches a stored block. */
@@ -138,12 +141,12 @@ final class FilterRetryState {
     }
 
     /** Drops the cached blocks, and keeps the failure counts. */
-    void forget() {
+    void clearBlocks() {
         retried.clear();
         parked.clear();
     }
 
-    boolean isOver() {
+    boolean isEmpty() {
         return retried.isEmpty() && parked.isEmpty();
     }
 }

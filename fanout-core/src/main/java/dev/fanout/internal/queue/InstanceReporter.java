@@ -30,9 +30,9 @@ final class InstanceReporter {
     }
 
     /** Reports the failures and the lagging instances of a committed plan. */
-    void fell(EnqueuePlan enqueuePlan, Subscriptions subscriptions) {
+    void report(EnqueuePlan enqueuePlan, Subscriptions subscriptions) {
         enqueuePlan.failures().forEach(this::failed);
-        for (Behind behind : enqueuePlan.fallen().values()) {
+        for (Behind behind : enqueuePlan.lagging().values()) {
             Subscriber one = subscriptions.find(behind.instance());
             if (behind.state() == State.SATURATED && one != null) {
                 LOG.debug("queue={} instance={} is saturated at position={}", queue, one, behind.position());

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 final class LaggingInstances {
 
     /** How many saturated instances to recount at once. */
-    private static final int LOOKED_AT = 1_000;
+    private static final int RECOUNT_BATCH_SIZE = 1_000;
 
     private final Settings settings;
     private final Backoff backoff;
@@ -55,7 +55,7 @@ final class LaggingInstances {
     }
 
     /** Forces the next {@link #read} to reload. */
-    void forget() {
+    void invalidate() {
         known = -1;
         notBefore.clear();
     }
@@ -65,7 +65,7 @@ final class LaggingInstances {
      * parked for the whole queue and that it has already passed. An instance that is not loaded yet counts as lagging
      * if it started behind the cursor.
      */
-    boolean isWith(Subscriber one, long position, long cursor) {
+    boolean followsCursor(Subscriber one, long position, long cursor) {
         Behind there = behind.get(one.no());
         return there == null
                 ? !one.isLate() || one.no() <= known
@@ -90,7 +90,7 @@ final class LaggingInstances {
                             one.instance(), now + settings.reconcileInterval().toNanos());
                 case FAILING ->
                     notBefore.put(
-                            one.instance(), now + backoff.pause(one.attempts()).toNanos());
+                            one.instance(), now + backoff.delay(one.attempts()).toNanos());
                 default -> notBefore.remove(one.instance());
             }
         }
@@ -104,7 +104,7 @@ final class LaggingInstances {
      * Returns the lagging instances that were removed. An instance newer than all known subscriptions was registered
      * between the two reads. It MUST NOT count as removed, or it would miss everything before the cursor.
      */
-    Set<Long> gone(Subscriptions subscriptions) {
+    Set<Long> removed(Subscriptions subscriptions) {
         long newest = subscriptions.newest();
         return behind.keySet().stream()
                 .filter(one -> one <= newest && subscriptions.find(one) == null)
@@ -125,7 +125,7 @@ final class LaggingInstances {
                 due.add(one);
             } else if (one.state() == State.FAILING && !waits) {
                 due.add(one);
-            } else if (one.state() == State.SATURATED && !waits && full.size() < LOOKED_AT) {
+            } else if (one.state() == State.SATURATED && !waits && full.size() < RECOUNT_BATCH_SIZE) {
                 full.add(instance);
             }
         }

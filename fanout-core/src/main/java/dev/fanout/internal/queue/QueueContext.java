@@ -17,7 +17,7 @@ import dev.fanout.spi.Platform;
  * The state that all partitions of a queue share on one node.
  *
  * @param partitions the number of partitions of the queue's stream
- * @param strange called when instances use filter functions that are not registered here
+ * @param unknownFilterHandler called when instances use filter functions that are not registered here
  * @param warnings limits warnings that can occur once per entity or instance
  */
 public record QueueContext(
@@ -27,9 +27,9 @@ public record QueueContext(
         Settings settings,
         MemoryBudget memoryBudget,
         FanoutListener listener,
-        Runnable strange,
+        Runnable unknownFilterHandler,
         WarningThrottle warnings)
-        implements Delivery.Maker {
+        implements Delivery.Factory {
 
     @Override
     public <T> Delivery<T> make(

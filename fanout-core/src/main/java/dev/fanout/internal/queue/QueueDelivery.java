@@ -54,7 +54,7 @@ import java.util.stream.Collectors;
  */
 final class QueueDelivery<T> implements Delivery<T> {
 
-    private static final int FIRST_SLAB = 512;
+    private static final int FIRST_BATCH = 512;
 
     private final QueueContext queueContext;
     private final Subscriptions subscriptions;
@@ -100,7 +100,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         this.laggingInstances = new LaggingInstances(queueContext.settings(), backoff);
         this.filterRetries =
                 new FilterRetries(queueContext, cursorState.partition(), queues.blocks(), backoff, platform);
-        this.slabSizer = new SlabSizer(queueContext.memoryBudget(), FIRST_SLAB);
+        this.slabSizer = new SlabSizer(queueContext.memoryBudget(), FIRST_BATCH);
         this.depthQuota = new DepthQuota(queues, queueContext.partitions());
         this.reports = new InstanceReporter(
                 queueContext.attachment().child(),
@@ -114,30 +114,30 @@ final class QueueDelivery<T> implements Delivery<T> {
     private boolean refresh() {
         // Load the cursor first, so that the state read below is no older. If a crash undoes any of it, the next
         // checkpoint is rejected.
-        cursorState.at();
+        cursorState.cursor();
         subscriptions.refresh();
-        if (memory != cursorState.memory()) {
+        if (memory != cursorState.invalidations()) {
             horizon = Math.min(horizon, queues.horizon(queueContext.attachment(), cursorState.partition()));
-            memory = cursorState.memory();
-            laggingInstances.forget();
-            filterRetries.forget();
+            memory = cursorState.invalidations();
+            laggingInstances.invalidate();
+            filterRetries.invalidate();
             depthQuota.clear();
         }
         laggingInstances.read(
                 subscriptions.newest(), () -> queues.behind(queueContext.attachment(), cursorState.partition()));
         filterRetries.read();
-        if (subscriptions.strange().isEmpty()) {
+        if (subscriptions.unregisteredFunctions().isEmpty()) {
             return true;
         }
-        queueContext.strange().run();
+        queueContext.unknownFilterHandler().run();
         return false;
     }
 
     @Override
-    public List<Handed> hand(SlabPlan plan, List<Due> events, Checkpointer checkpointer) {
+    public List<CallResult> deliver(SlabPlan plan, List<Due> events, Checkpointer checkpointer) {
         if (!refresh()) {
             Outcome later = Outcome.retry(queueContext.settings().reconcileInterval());
-            return List.of(new Handed(events, new DeliveryResult(List.of(later), false)));
+            return List.of(new CallResult(events, new DeliveryResult(List.of(later), false)));
         }
         EnqueuePlan enqueuePlan = new EnqueuePlan(ChildFilter.ALL, filterRetries, depthQuota, calls, platform);
         List<Outcome> outcomes = fanOut(events.stream().map(Due::record).toList(), enqueuePlan);
@@ -147,11 +147,11 @@ final class QueueDelivery<T> implements Delivery<T> {
             checkpointer.prepare();
             write(checkpointer, enqueuePlan);
         }
-        return List.of(new Handed(events.subList(0, outcomes.size()), deliveryResult));
+        return List.of(new CallResult(events.subList(0, outcomes.size()), deliveryResult));
     }
 
     private List<Outcome> fanOut(List<LogRecord> records, EnqueuePlan enqueuePlan) {
-        long cursor = cursorState.at().position();
+        long cursor = cursorState.cursor().position();
         enqueuePlan.requeuedBelow(cursor);
         try {
             enqueuePlan.offerAll(records, record -> candidatesAtCursor(record, cursor));
@@ -165,8 +165,8 @@ final class QueueDelivery<T> implements Delivery<T> {
 
     private Collection<Subscriber> candidatesAtCursor(LogRecord record, long cursor) {
         horizon = Math.max(horizon, record.position() + 1);
-        return subscriptions.wanting(record.event()).stream()
-                .filter(one -> laggingInstances.isWith(one, record.position(), cursor))
+        return subscriptions.matching(record.event()).stream()
+                .filter(one -> laggingInstances.followsCursor(one, record.position(), cursor))
                 .toList();
     }
 
@@ -174,7 +174,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         List<Item> last = allButLast(enqueuePlan.items());
         Advance moving = checkpointer.next();
         Advance step = moving.enqueueing(new Enqueued(
-                last, enqueuePlan.fallenBy(moving.to().position()), Set.of(), enqueuePlan.blocks(), Map.of()));
+                last, enqueuePlan.laggingAtMost(moving.to().position()), Set.of(), enqueuePlan.blocks(), Map.of()));
         cursorState.writeOnly(step);
         checkpointer.written(step);
         written(step, enqueuePlan);
@@ -183,9 +183,9 @@ final class QueueDelivery<T> implements Delivery<T> {
     /** Splits a very large fan-out into several checkpoints, of which only the last advances the cursor. */
     private List<Item> allButLast(List<Item> items) {
         int from = 0;
-        for (; items.size() - from > 2 * EnqueuePlan.MOST; from += EnqueuePlan.MOST) {
-            Enqueued some = new Enqueued(items.subList(from, from + EnqueuePlan.MOST), List.of(), Set.of());
-            cursorState.write(cursorState.standing().enqueueing(some));
+        for (; items.size() - from > 2 * EnqueuePlan.MAX_ITEMS; from += EnqueuePlan.MAX_ITEMS) {
+            Enqueued some = new Enqueued(items.subList(from, from + EnqueuePlan.MAX_ITEMS), List.of(), Set.of());
+            cursorState.write(cursorState.emptyCheckpoint().enqueueing(some));
         }
         return items.subList(from, items.size());
     }
@@ -193,12 +193,12 @@ final class QueueDelivery<T> implements Delivery<T> {
     private void written(Advance step, EnqueuePlan enqueuePlan) {
         laggingInstances.written(step.enqueued(), platform.nanoTime());
         filterRetries.written(step.enqueued().blocks());
-        reports.fell(enqueuePlan, subscriptions);
+        reports.report(enqueuePlan, subscriptions);
         reports.lost(step.enqueued().lost(), subscriptions);
     }
 
     @Override
-    public NextStep aside() {
+    public NextStep runBackgroundWork() {
         if (!refresh()) {
             return NextStep.after(queueContext.settings().reconcileInterval());
         }
@@ -208,13 +208,14 @@ final class QueueDelivery<T> implements Delivery<T> {
     private NextStep retry() {
         EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetries, depthQuota, calls, platform);
         NextStep nextStep = filterRetries.retry(enqueuePlan);
-        writeAside(new Enqueued(enqueuePlan.items(), List.of(), Set.of(), enqueuePlan.blocks(), Map.of()), enqueuePlan);
+        writeInPlace(
+                new Enqueued(enqueuePlan.items(), List.of(), Set.of(), enqueuePlan.blocks(), Map.of()), enqueuePlan);
         return nextStep;
     }
 
-    private void writeAside(Enqueued enqueued, EnqueuePlan enqueuePlan) {
+    private void writeInPlace(Enqueued enqueued, EnqueuePlan enqueuePlan) {
         if (!enqueued.isEmpty()) {
-            Advance step = cursorState.standing().enqueueing(enqueued);
+            Advance step = cursorState.emptyCheckpoint().enqueueing(enqueued);
             cursorState.write(step);
             written(step, enqueuePlan);
         }
@@ -222,19 +223,19 @@ final class QueueDelivery<T> implements Delivery<T> {
 
     private NextStep catchUp() {
         long now = platform.nanoTime();
-        long cursor = cursorState.at().position();
+        long cursor = cursorState.cursor().position();
         Map<Long, Behind> due = laggingInstances.due(subscriptions, depthQuota, cursor, now).stream()
                 .filter(one -> one.position() < cursor || cursor >= horizon || one.state() != State.CATCHING_UP)
                 .filter(this::canProceed)
                 .collect(Collectors.toMap(Behind::instance, one -> one));
-        Set<Long> gone = laggingInstances.gone(subscriptions);
+        Set<Long> gone = laggingInstances.removed(subscriptions);
         if (due.isEmpty() && gone.isEmpty()) {
             return laggingInstances.nextStep(cursor, now, this::canProceed);
         }
         try {
             slabSizer.took(catchUp(due, gone, cursor), platform.nanoTime() - now);
         } catch (StoreUnavailableException | UnreadableException maybeTooMuch) {
-            slabSizer.slower();
+            slabSizer.shrink();
             throw maybeTooMuch;
         }
         return NextStep.NOW;
@@ -251,21 +252,21 @@ final class QueueDelivery<T> implements Delivery<T> {
      */
     private int catchUp(Map<Long, Behind> due, Set<Long> gone, long cursor) {
         long from = due.values().stream().mapToLong(Behind::position).min().orElse(cursor);
-        List<LogRecord> slab = from == cursor ? List.of() : LogCache.dense(read(from));
-        long end = slab.isEmpty()
+        List<LogRecord> batch = from == cursor ? List.of() : LogCache.dense(read(from));
+        long end = batch.isEmpty()
                 ? cursor
-                : Math.min(cursor, slab.get(slab.size() - 1).position() + 1);
+                : Math.min(cursor, batch.get(batch.size() - 1).position() + 1);
         EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetries, depthQuota, calls, platform);
         Map<Long, Gate> gates =
-                cursorState.gates(slab.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
+                cursorState.gates(batch.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
         List<LogRecord> records =
-                slab.stream().filter(record -> record.position() < cursor).toList();
+                batch.stream().filter(record -> record.position() < cursor).toList();
         enqueuePlan.offerAll(records, record -> isParked(record, gates) ? List.of() : candidatesBehind(record, due));
         if (enqueuePlan.offered() < records.size()) {
             end = records.get(enqueuePlan.offered()).position();
         }
-        long first = slab.isEmpty() ? end : Math.min(end, slab.get(0).position());
-        writeAside(moved(due, gone, enqueuePlan, first, end), enqueuePlan);
+        long first = batch.isEmpty() ? end : Math.min(end, batch.get(0).position());
+        writeInPlace(moved(due, gone, enqueuePlan, first, end), enqueuePlan);
         return (int) (end - first);
     }
 
@@ -284,7 +285,7 @@ final class QueueDelivery<T> implements Delivery<T> {
     }
 
     private Collection<Subscriber> candidatesBehind(LogRecord record, Map<Long, Behind> due) {
-        return subscriptions.wanting(record.event()).stream()
+        return subscriptions.matching(record.event()).stream()
                 .filter(one -> {
                     Behind at = due.get(one.no());
                     return at != null && at.position() <= record.position();
@@ -293,8 +294,8 @@ final class QueueDelivery<T> implements Delivery<T> {
     }
 
     private Enqueued moved(Map<Long, Behind> due, Set<Long> gone, EnqueuePlan enqueuePlan, long first, long end) {
-        long cursor = cursorState.at().position();
-        Map<Long, Behind> behind = new HashMap<>(enqueuePlan.fallen());
+        long cursor = cursorState.cursor().position();
+        Map<Long, Behind> behind = new HashMap<>(enqueuePlan.lagging());
         Set<Long> joined = new HashSet<>(gone);
         for (Behind one : due.values()) {
             if (behind.containsKey(one.instance()) || one.position() > end) {

@@ -20,10 +20,10 @@ final class Subscriber {
     private final int depthLimit;
     private final String functionName;
     private final @Nullable Payload config;
-    private final @Nullable Function<Payload, Predicate<Event>> maker;
+    private final @Nullable Function<Payload, Predicate<Event>> factory;
     private volatile @Nullable Predicate<Event> function;
 
-    Subscriber(Subscription stored, @Nullable Payload config, @Nullable Function<Payload, Predicate<Event>> maker) {
+    Subscriber(Subscription stored, @Nullable Payload config, @Nullable Function<Payload, Predicate<Event>> factory) {
         this.no = stored.no();
         this.change = stored.change();
         this.late = stored.late();
@@ -32,7 +32,7 @@ final class Subscriber {
         this.depthLimit = stored.depthLimit();
         this.functionName = Objects.requireNonNullElse(stored.function(), "");
         this.config = config;
-        this.maker = maker;
+        this.factory = factory;
     }
 
     long no() {
@@ -60,7 +60,7 @@ final class Subscriber {
     }
 
     boolean hasFunction() {
-        return maker != null;
+        return factory != null;
     }
 
     /**
@@ -70,8 +70,8 @@ final class Subscriber {
      */
     boolean accepts(Event event) {
         Predicate<Event> known = function;
-        if (known == null && maker != null && config != null) {
-            known = Objects.requireNonNull(maker.apply(config), "the instance filter returned null for the config");
+        if (known == null && factory != null && config != null) {
+            known = Objects.requireNonNull(factory.apply(config), "the instance filter returned null for the config");
             function = known;
         }
         return known == null || known.test(event);

@@ -37,7 +37,7 @@ public final class Subscriptions {
 
     private final Map<Long, Subscriber> all = new HashMap<>();
     private final Map<String, FilterIndex<Subscriber>> tenants = new HashMap<>();
-    private final Map<Long, String> strange = new HashMap<>();
+    private final Map<Long, String> unregistered = new HashMap<>();
     private final DetachedCalls detachedCalls = new DetachedCalls();
     private long known;
     private long newest;
@@ -69,7 +69,7 @@ public final class Subscriptions {
         List<Subscription> page;
         do {
             page = store.changes(queue, known(), PAGE);
-            take(page);
+            load(page);
         } while (page.size() == PAGE);
     }
 
@@ -79,24 +79,24 @@ public final class Subscriptions {
     }
 
     /** Skips changes that another thread has loaded meanwhile. */
-    private synchronized void take(List<Subscription> page) {
+    private synchronized void load(List<Subscription> page) {
         page.stream().filter(one -> one.change() > known).forEach(one -> {
-            take(one);
+            load(one);
             known = one.change(); // MUST come last: a change that fails to load must not be skipped
         });
     }
 
-    private void take(Subscription stored) {
+    private void load(Subscription stored) {
         newest = Math.max(newest, stored.no());
-        forget(stored);
+        remove(stored);
         if (stored.removed()) {
             return;
         }
         String function = stored.function();
         if (function != null && !functions.containsKey(function)) {
-            strange.put(stored.no(), function);
+            unregistered.put(stored.no(), function);
         }
-        Subscriber one = new Subscriber(stored, config(stored), function == null ? null : maker(function));
+        Subscriber one = new Subscriber(stored, config(stored), function == null ? null : factory(function));
         all.put(stored.no(), one);
         tenants.computeIfAbsent(stored.tenant(), tenant -> new FilterIndex<>()).put(one, Filter.parse(stored.filter()));
     }
@@ -105,7 +105,7 @@ public final class Subscriptions {
      * An unregistered function must throw, not accept everything: another partition may load it in the middle of a
      * step.
      */
-    private Function<Payload, Predicate<Event>> maker(String function) {
+    private Function<Payload, Predicate<Event>> factory(String function) {
         return functions.getOrDefault(function, config -> {
             throw new IllegalStateException("the instance filter " + function + " is not registered in this process");
         });
@@ -118,8 +118,8 @@ public final class Subscriptions {
         return Payload.of(stored.config() == null ? "null" : stored.config(), codec);
     }
 
-    private void forget(Subscription stored) {
-        strange.remove(stored.no());
+    private void remove(Subscription stored) {
+        unregistered.remove(stored.no());
         Subscriber before = all.remove(stored.no());
         FilterIndex<Subscriber> index = tenants.get(stored.tenant());
         if (before != null && index != null) {
@@ -131,7 +131,7 @@ public final class Subscriptions {
     }
 
     /** Returns the tenant's instances whose declarative filter accepts an event. Calls no filter functions. */
-    synchronized Collection<Subscriber> wanting(Event event) {
+    synchronized Collection<Subscriber> matching(Event event) {
         FilterIndex<Subscriber> index = tenants.get(event.entity().tenant());
         return index == null ? List.of() : index.passing(event);
     }
@@ -150,7 +150,7 @@ public final class Subscriptions {
      * Returns the sorted names of functions in use but not registered here. While any exist, this node cannot match
      * events.
      */
-    synchronized Set<String> strange() {
-        return new TreeSet<>(strange.values());
+    synchronized Set<String> unregisteredFunctions() {
+        return new TreeSet<>(unregistered.values());
     }
 }

@@ -26,32 +26,36 @@ final class BackfillCutoff {
 
     private final History history;
     private final Cursors<?> cursors;
-    private final List<Above> above;
+    private final List<UpstreamChild> upstream;
     private final StreamPartition partition;
     private final Attachment child;
     private final Map<StreamPartition, Long> seen = new HashMap<>();
     private final Map<Long, Long> versions = new HashMap<>();
-    private final Map<Long, Long> given = new HashMap<>();
+    private final Map<Long, Long> received = new HashMap<>();
 
     /**
      * An upstream child on the delivery path.
      *
      * @param partitions the partitions of the stream that it reads
      */
-    record Above(Attachment attachment, List<StreamPartition> partitions) {}
+    record UpstreamChild(Attachment attachment, List<StreamPartition> partitions) {}
 
     /**
      * Creates an empty cutoff.
      *
-     * @param above the upstream children, from the root down
+     * @param upstream the upstream children, from the root down
      * @param partition the partition being backfilled
      * @param child the attachment whose gates record what the child has received
      */
     BackfillCutoff(
-            History history, Cursors<?> cursors, List<Above> above, StreamPartition partition, Attachment child) {
+            History history,
+            Cursors<?> cursors,
+            List<UpstreamChild> upstream,
+            StreamPartition partition,
+            Attachment child) {
         this.history = history;
         this.cursors = cursors;
-        this.above = above;
+        this.upstream = upstream;
         this.partition = partition;
         this.child = child;
     }
@@ -67,9 +71,9 @@ final class BackfillCutoff {
      * Scans for events newly in transit, for entities in ascending order of number. Discards the state of earlier
      * entities.
      */
-    void look(List<Long> entities) {
+    void scan(List<Long> entities) {
         versions.keySet().removeIf(entity -> entity < entities.get(0));
-        for (Above parent : above) {
+        for (UpstreamChild parent : upstream) {
             add(history.unpublished(parent.attachment().stream()));
             for (StreamPartition at : parent.partitions()) {
                 long cursor =
@@ -84,15 +88,16 @@ final class BackfillCutoff {
         }
         add(history.unpublished(partition.stream()));
         read(partition, seen.getOrDefault(partition, 0L));
-        askGates(entities.stream().filter(versions::containsKey).toList());
+        readGates(entities.stream().filter(versions::containsKey).toList());
     }
 
     /** Usually nothing is in transit, and no query is needed. */
-    private void askGates(List<Long> entities) {
-        given.clear();
+    private void readGates(List<Long> entities) {
+        received.clear();
         if (!entities.isEmpty()) {
-            given.putAll(cursors.earlier(child, partition.partition(), entities).versions());
-            cursors.gates(child, entities).forEach((entity, gate) -> given.merge(entity, gate.version(), Math::max));
+            received.putAll(
+                    cursors.earlier(child, partition.partition(), entities).versions());
+            cursors.gates(child, entities).forEach((entity, gate) -> received.merge(entity, gate.version(), Math::max));
         }
     }
 
@@ -117,6 +122,6 @@ final class BackfillCutoff {
     boolean has(LogRecord record) {
         long entity = record.entityNo();
         long version = record.event().version();
-        return version >= versions.getOrDefault(entity, Long.MAX_VALUE) && version > given.getOrDefault(entity, 0L);
+        return version >= versions.getOrDefault(entity, Long.MAX_VALUE) && version > received.getOrDefault(entity, 0L);
     }
 }

@@ -24,15 +24,15 @@ public final class BackfillWorker implements Worker {
 
     private Worker cursor;
     private final Supplier<Optional<Rebuilding>> rebuild;
-    private final Fillers fillers;
-    private final Serving serving;
+    private final BackfillFactory backfillFactory;
+    private final Activation activation;
     private @Nullable PartitionBackfill<?> partitionBackfill;
-    private boolean through;
+    private boolean backfilled;
     private boolean live;
 
     /** Creates the backfill of the partition. */
     @FunctionalInterface
-    public interface Fillers {
+    public interface BackfillFactory {
 
         /**
          * Creates the backfill for a rebuild.
@@ -44,7 +44,7 @@ public final class BackfillWorker implements Worker {
 
     /** Prepares the partition for delivery from the log. */
     @FunctionalInterface
-    public interface Serving {
+    public interface Activation {
 
         /**
          * Switches readers to the generation, or makes the partition trail the serving one.
@@ -61,11 +61,15 @@ public final class BackfillWorker implements Worker {
      *
      * @param rebuild supplies the attachment's rebuild, as of this node's latest layout
      */
-    public BackfillWorker(Worker cursor, Supplier<Optional<Rebuilding>> rebuild, Fillers fillers, Serving serving) {
+    public BackfillWorker(
+            Worker cursor,
+            Supplier<Optional<Rebuilding>> rebuild,
+            BackfillFactory backfillFactory,
+            Activation activation) {
         this.cursor = cursor;
         this.rebuild = rebuild;
-        this.fillers = fillers;
-        this.serving = serving;
+        this.backfillFactory = backfillFactory;
+        this.activation = activation;
     }
 
     @Override
@@ -79,10 +83,10 @@ public final class BackfillWorker implements Worker {
             return cursor.step();
         }
         Optional<Rebuilding> now = rebuild.get();
-        if (now.isPresent() && !through) {
-            return now.get().state() == State.EMPTYING ? NextStep.idleFor(WAIT) : fill(now.get());
+        if (now.isPresent() && !backfilled) {
+            return now.get().state() == State.EMPTYING ? NextStep.idleFor(WAIT) : backfill(now.get());
         }
-        Worker next = serving.begin(cursor);
+        Worker next = activation.begin(cursor);
         if (next == null) {
             return NextStep.idleFor(WAIT);
         }
@@ -92,14 +96,14 @@ public final class BackfillWorker implements Worker {
         return NextStep.NOW;
     }
 
-    private NextStep fill(Rebuilding now) throws Exception {
+    private NextStep backfill(Rebuilding now) throws Exception {
         PartitionBackfill<?> known = partitionBackfill;
         if (known == null) {
-            known = fillers.of(now);
+            known = backfillFactory.of(now);
             partitionBackfill = known;
         }
         NextStep next = known.step();
-        through = known.isThrough();
-        return through ? NextStep.NOW : next;
+        backfilled = known.isComplete();
+        return backfilled ? NextStep.NOW : next;
     }
 }

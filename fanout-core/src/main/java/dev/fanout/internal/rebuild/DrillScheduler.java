@@ -32,9 +32,9 @@ public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
 
     public void run() {
         for (ChildSpec<T> child : childRegistry.all()) {
-            if (ProjectionCapabilities.generations(child) instanceof Inspectable<?> copies) {
-                Duration every = every(child.name(), copies);
-                if (every.compareTo(LONGEST) <= 0 && isDue(child.name(), every) && isWhole(child)) {
+            if (ProjectionCapabilities.generations(child) instanceof Inspectable<?> generations) {
+                Duration every = every(child.name(), generations);
+                if (every.compareTo(LONGEST) <= 0 && isDue(child.name(), every) && hasCompleteHistory(child)) {
                     begin(child);
                 }
             }
@@ -42,9 +42,9 @@ public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
     }
 
     /** A failure in user code must not abort the rest of the sweep. */
-    private static Duration every(String child, Inspectable<?> copies) {
+    private static Duration every(String child, Inspectable<?> generations) {
         try {
-            Duration every = copies.drillEvery();
+            Duration every = generations.drillEvery();
             return every.isZero() || every.isNegative() ? NEVER : every;
         } catch (RuntimeException broken) {
             LOG.warn("child={} has no drills: drillEvery() returned null or threw", child, broken);
@@ -70,7 +70,7 @@ public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
      * Returns whether the history is complete for the child. Events that were pruned, or came through a former parent,
      * would show as false differences. A child attached differently than declared here is left to other nodes.
      */
-    private boolean isWhole(ChildSpec<T> child) {
+    private boolean hasCompleteHistory(ChildSpec<T> child) {
         Layout layout = store.leases().survey().layout();
         return layout.attachment(child.name())
                 .filter(attached -> DeliveryPath.to(child, engineConfig, childRegistry, layout)

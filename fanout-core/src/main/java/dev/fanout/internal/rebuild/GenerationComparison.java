@@ -32,24 +32,24 @@ public final class GenerationComparison {
 
     private static final SafeLogger LOG = SafeLogger.of(GenerationComparison.class);
     private static final int PAGE = 500;
-    private static final int LOOKS = 10;
-    private static final int NAMED = 20;
+    private static final int MAX_RECHECKS = 10;
+    private static final int MAX_LISTED = 20;
     private static final int BYTES = 1 << 20;
 
     private final History history;
     private final Log log;
     private final Cursors<?> cursors;
     private final Attachment serving;
-    private final Attachment copy;
+    private final Attachment shadow;
     private final int partitions;
     private final long lastEntity;
     private final Reader reader;
 
-    private final List<Numbered> doubtful = new ArrayList<>();
+    private final List<Numbered> suspects = new ArrayList<>();
     private final List<EntityRef> differing = new ArrayList<>();
     private long next;
     private long compared;
-    private int looks;
+    private int rechecks;
 
     /** Reads entities from a generation. */
     @FunctionalInterface
@@ -63,7 +63,7 @@ public final class GenerationComparison {
      * Creates a comparison.
      *
      * @param serving the attachment of the serving generation
-     * @param copy the attachment of the drill's generation
+     * @param shadow the attachment of the drill's generation
      * @param older the last entity to skip: the child was attached too late to get all events of entities up to this
      *     number
      * @param lastEntity the last entity to compare
@@ -71,7 +71,7 @@ public final class GenerationComparison {
     public GenerationComparison(
             Store<?> store,
             Attachment serving,
-            Attachment copy,
+            Attachment shadow,
             int partitions,
             long older,
             long lastEntity,
@@ -81,19 +81,19 @@ public final class GenerationComparison {
         this.cursors = store.cursors();
         this.partitions = partitions;
         this.serving = serving;
-        this.copy = copy;
+        this.shadow = shadow;
         this.next = older + 1;
         this.lastEntity = lastEntity;
         this.reader = reader;
     }
 
     /** Compares one page, or rechecks the differences. Returns whether the comparison is complete. */
-    boolean look() throws Exception {
+    boolean compareNext() throws Exception {
         if (next <= lastEntity) {
             List<Numbered> page = history.entities(next, lastEntity, PAGE);
             for (Numbered one : page) {
                 if (!isSame(one.entity())) {
-                    doubtful.add(one);
+                    suspects.add(one);
                 }
             }
             compared += page.size();
@@ -102,15 +102,15 @@ public final class GenerationComparison {
                     : page.get(page.size() - 1).no() + 1;
             return false;
         }
-        for (Numbered one : List.copyOf(doubtful)) {
+        for (Numbered one : List.copyOf(suspects)) {
             if (isSame(one.entity())) {
-                doubtful.remove(one);
+                suspects.remove(one);
             }
         }
-        if (++looks >= LOOKS && !doubtful.isEmpty()) {
+        if (++rechecks >= MAX_RECHECKS && !suspects.isEmpty()) {
             decide();
         }
-        return doubtful.isEmpty();
+        return suspects.isEmpty();
     }
 
     /**
@@ -121,10 +121,10 @@ public final class GenerationComparison {
         long[] from = IntStream.range(0, partitions)
                 .mapToLong(at -> Math.min(
                         cursors.cursor(serving, at).position(),
-                        cursors.cursor(copy, at).position()))
+                        cursors.cursor(shadow, at).position()))
                 .toArray();
         Map<Long, EntityRef> unequal = new LinkedHashMap<>();
-        for (Numbered one : doubtful) {
+        for (Numbered one : suspects) {
             if (!cursors.gate(serving, one.entity()).parked() && !isSame(one.entity())) {
                 unequal.put(one.no(), one.entity());
             }
@@ -142,7 +142,7 @@ public final class GenerationComparison {
         }
         compared -= all - unequal.size();
         differing.addAll(unequal.values());
-        doubtful.clear();
+        suspects.clear();
     }
 
     private void removeMoving(Set<Long> entities, StreamPartition partition, long from) {
@@ -156,7 +156,7 @@ public final class GenerationComparison {
     }
 
     private boolean isSame(EntityRef entity) throws Exception {
-        return Objects.equals(reader.read(serving.generation(), entity), reader.read(copy.generation(), entity));
+        return Objects.equals(reader.read(serving.generation(), entity), reader.read(shadow.generation(), entity));
     }
 
     /** Describes the differences; empty if there are none. */
@@ -164,13 +164,14 @@ public final class GenerationComparison {
         if (differing.isEmpty()) {
             return Optional.empty();
         }
-        String names = differing.stream().limit(NAMED).map(EntityRef::toString).collect(Collectors.joining(", "));
+        String names =
+                differing.stream().limit(MAX_LISTED).map(EntityRef::toString).collect(Collectors.joining(", "));
         return Optional.of(String.format(
                 Locale.ROOT,
                 "%,d of %,d entities differ from their history: %s%s",
                 differing.size(),
                 compared,
                 names,
-                differing.size() > NAMED ? ", .." : ""));
+                differing.size() > MAX_LISTED ? ", .." : ""));
     }
 }

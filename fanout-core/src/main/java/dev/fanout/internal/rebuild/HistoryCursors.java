@@ -62,12 +62,12 @@ final class HistoryCursors<T> implements Cursors<T> {
     }
 
     /** Returns the last checkpoint that this object read or wrote. */
-    Cursor left() {
+    Cursor lastCheckpoint() {
         return stored == null ? Cursor.START : stored;
     }
 
     /** Makes the next step restart from the stored progress. */
-    void forget() {
+    void invalidate() {
         stored = null;
     }
 
@@ -91,7 +91,7 @@ final class HistoryCursors<T> implements Cursors<T> {
     public void advance(Advance step) {
         Advance written = written(step);
         cursors.advance(written);
-        took(step, written);
+        committed(step, written);
     }
 
     @Override
@@ -104,13 +104,13 @@ final class HistoryCursors<T> implements Cursors<T> {
             return steps[1];
         });
         if (committed) {
-            took(steps[0], steps[1]);
+            committed(steps[0], steps[1]);
         }
         return committed;
     }
 
     private Advance written(Advance step) {
-        Cursor from = left();
+        Cursor from = lastCheckpoint();
         return new Advance(
                 step.lease(),
                 step.attachment(),
@@ -124,7 +124,7 @@ final class HistoryCursors<T> implements Cursors<T> {
                 Optional.empty());
     }
 
-    private void took(Advance step, Advance written) {
+    private void committed(Advance step, Advance written) {
         stored = written.to();
         at = step.to();
         applied += step.to().counts().minus(step.from().counts()).applied();

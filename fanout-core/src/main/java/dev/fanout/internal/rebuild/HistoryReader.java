@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class HistoryReader implements Log {
 
     /** Entity names per query. */
-    private static final int NAMES = 8_192;
+    private static final int NAMES_PER_QUERY = 8_192;
 
     private static final long ALL = Long.MAX_VALUE;
 
@@ -96,13 +96,13 @@ final class HistoryReader implements Log {
         namesUpTo = whole ? place.entity() : place.entity() - 1;
         after = whole ? 0 : place.version();
         entities.clear();
-        turn(List.of());
+        setPage(List.of());
         behind = null;
         return begin;
     }
 
     /** Returns whether the backfill is complete and stored as such. */
-    boolean isThrough() {
+    boolean isComplete() {
         return place.through() && !unstored;
     }
 
@@ -158,15 +158,15 @@ final class HistoryReader implements Log {
             readNames();
         }
         if (entities.isEmpty()) {
-            turn(List.of());
+            setPage(List.of());
             behind = behind(namesUpTo, ALL, 0, namesUpTo >= rebuild.lastEntity());
             return;
         }
         List<Numbered> some = enoughFor(limit);
         List<Long> numbers = some.stream().map(Numbered::no).toList();
         Page read = history.read(numbers, after, stream, limit, bytes);
-        backfillCutoff.look(numbers);
-        turn(read.records().stream()
+        backfillCutoff.scan(numbers);
+        setPage(read.records().stream()
                 .filter(record -> !backfillCutoff.has(record))
                 .toList());
         long last = read.more() ? read.entity() : some.get(some.size() - 1).no();
@@ -195,8 +195,8 @@ final class HistoryReader implements Log {
     }
 
     private void readNames() {
-        List<Numbered> names = history.entities(namesUpTo + 1, rebuild.lastEntity(), NAMES);
-        namesUpTo = names.size() < NAMES
+        List<Numbered> names = history.entities(namesUpTo + 1, rebuild.lastEntity(), NAMES_PER_QUERY);
+        namesUpTo = names.size() < NAMES_PER_QUERY
                 ? rebuild.lastEntity()
                 : names.get(names.size() - 1).no();
         names.stream().filter(one -> own.test(one.entity())).forEach(entities::add);
@@ -220,7 +220,7 @@ final class HistoryReader implements Log {
     }
 
     /** Makes the records the current page, and assigns them the next positions. */
-    private void turn(List<LogRecord> records) {
+    private void setPage(List<LogRecord> records) {
         begin += page.size();
         List<LogRecord> placed = new ArrayList<>(records.size());
         for (LogRecord record : records) {

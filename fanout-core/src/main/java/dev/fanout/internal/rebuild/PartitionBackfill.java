@@ -57,9 +57,9 @@ public final class PartitionBackfill<T> {
      *     beside it
      * @param stream the stream that events must have been appended to
      * @param own selects the partition's entities
-     * @param above the upstream children from the root down, each with the partitions that it reads
+     * @param upstream the upstream children from the root down, each with the partitions that it reads
      */
-    public record Part(
+    public record Target(
             Lease lease,
             Attachment attachment,
             Attachment serving,
@@ -67,65 +67,65 @@ public final class PartitionBackfill<T> {
             Rebuilding rebuild,
             int stream,
             Predicate<EntityRef> own,
-            Map<Attachment, List<StreamPartition>> above) {}
+            Map<Attachment, List<StreamPartition>> upstream) {}
 
     /**
      * Creates a backfill.
      *
      * @param childRuntime the child's runtime, with all filters on the delivery path
      */
-    public PartitionBackfill(Part part, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
-        this.lease = part.lease();
-        this.attachment = part.attachment();
-        this.rebuild = part.rebuild();
-        this.partition = part.partition().partition();
+    public PartitionBackfill(Target target, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
+        this.lease = target.lease();
+        this.attachment = target.attachment();
+        this.rebuild = target.rebuild();
+        this.partition = target.partition().partition();
         this.history = store.history();
         this.leaseGuard = cursorContext.leaseGuard();
-        this.reader =
-                new HistoryReader(history, rebuild, partition, part.stream(), part.own(), backfillCutoff(part, store));
+        this.reader = new HistoryReader(
+                history, rebuild, partition, target.stream(), target.own(), backfillCutoff(target, store));
         this.cursors = new HistoryCursors<>(store.cursors(), reader);
         this.logCache = new LogCache(cursorContext.settings());
         this.worker = new CursorWorker<>(
                 lease,
-                part.attachment(),
-                part.partition(),
+                target.attachment(),
+                target.partition(),
                 CursorStores.of(store).paged(reader, cursors),
                 childRuntime,
-                cursorContext.with(logCache, hasty(cursorContext.settings())),
+                cursorContext.with(logCache, withFastRetries(cursorContext.settings())),
                 () -> {});
         // This worker is not notified of a lost connection, so each page starts from stored state.
-        worker.trust(false);
+        worker.setTrusted(false);
     }
 
-    private static BackfillCutoff backfillCutoff(Part part, Store<?> store) {
-        List<BackfillCutoff.Above> above = part.above().entrySet().stream()
-                .map(one -> new BackfillCutoff.Above(one.getKey(), one.getValue()))
+    private static BackfillCutoff backfillCutoff(Target target, Store<?> store) {
+        List<BackfillCutoff.UpstreamChild> upstream = target.upstream().entrySet().stream()
+                .map(one -> new BackfillCutoff.UpstreamChild(one.getKey(), one.getValue()))
                 .toList();
-        return new BackfillCutoff(store.history(), store.cursors(), above, part.partition(), part.serving());
+        return new BackfillCutoff(store.history(), store.cursors(), upstream, target.partition(), target.serving());
     }
 
-    private static Settings hasty(Settings settings) {
+    private static Settings withFastRetries(Settings settings) {
         Duration backoff = settings.retryBackoff();
         return settings.attempts(Math.min(ATTEMPTS, settings.attempts()))
                 .retryBackoff(backoff.compareTo(BACKOFF) < 0 ? backoff : BACKOFF);
     }
 
     /** Creates the cursor of a generation that is backfilled but not serving yet. */
-    public static <T> Worker following(
-            Part part, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
-        return ShadowCursorWorker.of(part, store, childRuntime, cursorContext);
+    public static <T> Worker shadowCursor(
+            Target target, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
+        return ShadowCursorWorker.of(target, store, childRuntime, cursorContext);
     }
 
     /** Returns whether the backfill is complete and stored as such. */
-    boolean isThrough() {
-        return reader.isThrough();
+    boolean isComplete() {
+        return reader.isComplete();
     }
 
     /** Runs one step, and stores the progress after a settled page. */
     NextStep step() throws Exception {
         // MUST come first: once the backfill is complete, parked events belong to the log's cursor, which counts them.
         cursors.begin(attachment, partition);
-        if (isThrough()) {
+        if (isComplete()) {
             return NextStep.NOW;
         }
         // The cached end of the log does not apply here: a page may be empty for this child although more follow.
@@ -137,11 +137,11 @@ public final class PartitionBackfill<T> {
             return nextStep;
         }
         try {
-            history.move(lease, rebuild, partition, cursors.left(), place.get());
+            history.move(lease, rebuild, partition, cursors.lastCheckpoint(), place.get());
             reader.stored();
             return NextStep.NOW;
         } catch (ForgottenException undone) {
-            cursors.forget();
+            cursors.invalidate();
             return NextStep.NOW;
         } catch (FencedException stale) {
             leaseGuard.lost(lease);

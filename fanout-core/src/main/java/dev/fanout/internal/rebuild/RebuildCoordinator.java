@@ -28,36 +28,36 @@ import org.jspecify.annotations.Nullable;
 public final class RebuildCoordinator implements Worker {
 
     private static final SafeLogger LOG = SafeLogger.of(RebuildCoordinator.class);
-    private static final Duration LOOK = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /** Gives both generations time to apply events in transit. */
     private static final Duration WHILE_COMPARING = Duration.ofMillis(20);
 
-    private static final long TOLD = Duration.ofSeconds(1).toNanos();
-    private static final long LOGGED = Duration.ofSeconds(10).toNanos();
+    private static final long REPORT_INTERVAL = Duration.ofSeconds(1).toNanos();
+    private static final long LOG_INTERVAL = Duration.ofSeconds(10).toNanos();
 
     private final Lease lease;
     private final Rebuilding rebuild;
     private final History history;
-    private final Derived store;
+    private final DerivedStore store;
     private final Settings settings;
     private final Duration longestLease;
     private final Platform platform;
     private final FanoutListener listener;
     private final LeaseGuard leaseGuard;
 
-    private long told;
-    private long logged;
+    private long reportedAt;
+    private long loggedAt;
     /** Whether the derived store was reset, and it is not yet confirmed that the reset preceded the backfill. */
-    private boolean touched;
+    private boolean resetUnconfirmed;
     /** Whether the reset came too late, and the rebuild has yet to restart. */
-    private boolean lacking;
+    private boolean restartPending;
 
     private boolean waited;
     private @Nullable GenerationComparison generationComparison;
 
     /** The operations that a rebuild needs on the child's derived store. */
-    public interface Derived {
+    public interface DerivedStore {
 
         /** Empties the store. The coordinator retries after a failure. */
         void reset() throws Exception;
@@ -89,7 +89,7 @@ public final class RebuildCoordinator implements Worker {
             Lease lease,
             Rebuilding rebuild,
             History history,
-            Derived store,
+            DerivedStore store,
             Settings settings,
             Duration longestLease,
             Platform platform,
@@ -104,8 +104,8 @@ public final class RebuildCoordinator implements Worker {
         this.platform = platform;
         this.listener = listener;
         this.leaseGuard = leaseGuard;
-        this.told = platform.nanoTime() - TOLD;
-        this.logged = platform.nanoTime();
+        this.reportedAt = platform.nanoTime() - REPORT_INTERVAL;
+        this.loggedAt = platform.nanoTime();
     }
 
     @Override
@@ -122,12 +122,12 @@ public final class RebuildCoordinator implements Worker {
         if (now.isEmpty() || now.get().state() != rebuild.state()) {
             return untilReplaced();
         }
-        tell(now.get());
+        reportProgress(now.get());
         try {
             return act();
         } catch (FencedException stale) {
-            if (touched) {
-                mend();
+            if (resetUnconfirmed) {
+                recoverFromLateReset();
             }
             leaseGuard.lost(lease);
             return NextStep.ON_SIGNAL;
@@ -139,17 +139,17 @@ public final class RebuildCoordinator implements Worker {
      * lease and then resets the store erases what other nodes have backfilled. So does a reset that outlasts a detach
      * and reattach. The child is marked first, so that the need for a rebuild survives a crash of this process.
      */
-    private void mend() {
-        lacking = lacking || history.emptied(lease, rebuild);
-        if (lacking) {
-            again();
+    private void recoverFromLateReset() {
+        restartPending = restartPending || history.emptied(lease, rebuild);
+        if (restartPending) {
+            restart();
         }
-        lacking = false;
-        touched = false;
+        restartPending = false;
+        resetUnconfirmed = false;
     }
 
     /** A child that has been paused meanwhile cannot be rebuilt. That is left to the operator who resumes it. */
-    private void again() {
+    private void restart() {
         try {
             store.again();
             LOG.warn(
@@ -167,7 +167,7 @@ public final class RebuildCoordinator implements Worker {
         switch (rebuild.state()) {
             case EMPTYING -> {
                 if (!history.isOwned(rebuild.child()) || !leaseGuard.holds(lease)) {
-                    return NextStep.after(LOOK);
+                    return NextStep.after(POLL_INTERVAL);
                 }
                 reset();
             }
@@ -182,19 +182,19 @@ public final class RebuildCoordinator implements Worker {
                     return NextStep.after(longestLease);
                 }
                 if (store.isInUse()) {
-                    return NextStep.after(LOOK);
+                    return NextStep.after(POLL_INTERVAL);
                 }
                 drop();
             }
             default -> {}
         }
         if (!history.proceed(lease, rebuild, rebuild.state())) {
-            if (touched) {
-                mend();
+            if (resetUnconfirmed) {
+                recoverFromLateReset();
             }
-            return NextStep.after(LOOK);
+            return NextStep.after(POLL_INTERVAL);
         }
-        touched = false;
+        resetUnconfirmed = false;
         history.rebuild(rebuild).filter(end -> end.state().isOver()).ifPresent(this::report);
         return untilReplaced();
     }
@@ -202,8 +202,8 @@ public final class RebuildCoordinator implements Worker {
     /** Checks for a late reset if a database outage has prevented the check so far. */
     @Override
     public void finish() {
-        if (touched) {
-            mend();
+        if (resetUnconfirmed) {
+            recoverFromLateReset();
         }
     }
 
@@ -213,7 +213,7 @@ public final class RebuildCoordinator implements Worker {
     }
 
     private void reset() throws Exception {
-        touched = true;
+        resetUnconfirmed = true;
         try {
             store.reset();
         } catch (Exception failure) {
@@ -243,21 +243,21 @@ public final class RebuildCoordinator implements Worker {
             known = store.compare();
             generationComparison = known;
         }
-        boolean decided = known.look();
+        boolean decided = known.compareNext();
         if (decided) {
             known.found().ifPresent(what -> history.blame(lease, rebuild, what));
         }
         return decided;
     }
 
-    private void tell(Rebuild now) {
+    private void reportProgress(Rebuild now) {
         long time = platform.nanoTime();
-        if (time - told >= TOLD) {
-            told = time;
+        if (time - reportedAt >= REPORT_INTERVAL) {
+            reportedAt = time;
             listener.rebuilding(now);
         }
-        if (time - logged >= LOGGED) {
-            logged = time;
+        if (time - loggedAt >= LOG_INTERVAL) {
+            loggedAt = time;
             LOG.info("rebuilding {}", now);
         }
     }

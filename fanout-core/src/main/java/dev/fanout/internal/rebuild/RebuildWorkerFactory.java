@@ -48,7 +48,7 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
     private static final SafeLogger LOG = SafeLogger.of(RebuildWorkerFactory.class);
 
     /** Wraps a partition's cursor in a worker that first runs any pending backfill. */
-    public Worker before(
+    public Worker withBackfill(
             Worker cursor,
             Lease lease,
             LeaseResources.Child<T> child,
@@ -62,20 +62,20 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
                 rebuild -> {
                     ProjectionGeneration.openTables(childRuntime.spec());
                     DeliveryPath deliveryPath =
-                            DeliveryPath.whole(child.spec(), engineConfig, childRegistry, layout.get());
+                            DeliveryPath.requireComplete(child.spec(), engineConfig, childRegistry, layout.get());
                     return new PartitionBackfill<>(
-                            part(lease, child, rebuild, deliveryPath, layout.get()),
+                            target(lease, child, rebuild, deliveryPath, layout.get()),
                             store,
-                            childRuntime.filling(),
+                            childRuntime.forBackfill(),
                             cursorContext);
                 },
                 known -> {
                     if (attachment.isCopy()) {
-                        return following(lease, child, childRuntime, cursorContext, layout.get());
+                        return shadowCursor(lease, child, childRuntime, cursorContext, layout.get());
                     }
                     if (ProjectionGeneration.projectionOf(childRuntime.spec())
-                            instanceof ProjectionGeneration<?> copy) {
-                        copy.activate(() -> serving(attachment.child()));
+                            instanceof ProjectionGeneration<?> generation) {
+                        generation.activate(() -> serving(attachment.child()));
                     }
                     return known;
                 });
@@ -91,7 +91,7 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
                 .orElse(0);
     }
 
-    private @Nullable Worker following(
+    private @Nullable Worker shadowCursor(
             Lease lease,
             LeaseResources.Child<T> child,
             ChildRuntime<T> childRuntime,
@@ -101,16 +101,20 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
         if (rebuild == null) {
             return null;
         }
-        PartitionBackfill.Part part = part(
-                lease, child, rebuild, DeliveryPath.whole(child.spec(), engineConfig, childRegistry, layout), layout);
-        return PartitionBackfill.following(part, store, childRuntime, cursorContext);
+        PartitionBackfill.Target target = target(
+                lease,
+                child,
+                rebuild,
+                DeliveryPath.requireComplete(child.spec(), engineConfig, childRegistry, layout),
+                layout);
+        return PartitionBackfill.shadowCursor(target, store, childRuntime, cursorContext);
     }
 
-    private static <T> PartitionBackfill.Part part(
+    private static <T> PartitionBackfill.Target target(
             Lease lease, LeaseResources.Child<T> child, Rebuilding rebuild, DeliveryPath deliveryPath, Layout layout) {
         Layout.Stream stream = layout.stream(child.attachment().stream()).orElseThrow();
         int partition = child.partition().partition();
-        return new PartitionBackfill.Part(
+        return new PartitionBackfill.Target(
                 lease,
                 child.attachment(),
                 layout.attachment(rebuild.child()).orElseThrow(),
@@ -118,26 +122,26 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
                 rebuild,
                 layout.stream(deliveryPath.root()).orElseThrow().no(),
                 entity -> PartitionFunction.partition(entity, stream) == partition,
-                above(stream, layout));
+                upstream(stream, layout));
     }
 
     /** Returns the children upstream of a stream, from the root down. */
-    private static Map<Attachment, List<StreamPartition>> above(Layout.Stream stream, Layout layout) {
-        Map<Attachment, List<StreamPartition>> above = new LinkedHashMap<>();
+    private static Map<Attachment, List<StreamPartition>> upstream(Layout.Stream stream, Layout layout) {
+        Map<Attachment, List<StreamPartition>> upstream = new LinkedHashMap<>();
         layout.feeding(stream).ifPresent(parent -> {
             Layout.Stream from = layout.stream(parent.stream()).orElseThrow();
-            above.putAll(above(from, layout));
-            above.put(
+            upstream.putAll(upstream(from, layout));
+            upstream.put(
                     parent,
                     IntStream.range(0, from.partitions())
                             .mapToObj(partition -> new StreamPartition(from.no(), partition))
                             .toList());
         });
-        return above;
+        return upstream;
     }
 
     /** Creates the coordinator of a rebuild. */
-    public Worker worker(
+    public Worker coordinator(
             Lease lease,
             LeaseResources.Rebuild<T> rebuild,
             LeaseGuard leaseGuard,
@@ -147,7 +151,7 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
                 lease,
                 rebuild.rebuild(),
                 store.history(),
-                new Derived(rebuild.spec(), rebuild.rebuild(), layout, drainingLeases),
+                new ProjectionStore(rebuild.spec(), rebuild.rebuild(), layout, drainingLeases),
                 engineConfig.settings(),
                 drainingLeases.longestLease(),
                 store.platform(),
@@ -155,13 +159,13 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
                 leaseGuard);
     }
 
-    private final class Derived implements RebuildCoordinator.Derived {
+    private final class ProjectionStore implements RebuildCoordinator.DerivedStore {
         private final ChildSpec<T> child;
         private final Rebuilding rebuild;
         private final Layout layout;
         private final DrainingLeases drainingLeases;
 
-        Derived(ChildSpec<T> child, Rebuilding rebuild, Layout layout, DrainingLeases drainingLeases) {
+        ProjectionStore(ChildSpec<T> child, Rebuilding rebuild, Layout layout, DrainingLeases drainingLeases) {
             this.drainingLeases = drainingLeases;
             this.child = child;
             this.rebuild = rebuild;
@@ -172,15 +176,15 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
         public void reset() throws Exception {
             ChildSpec<T> serving = ProjectionGeneration.of(child, rebuild.generation());
             TransactionalProjection<T> table = serving.transactional();
-            Projection foreign = serving.projection();
+            Projection external = serving.projection();
             if (table != null) {
                 ProjectionGeneration.openTables(serving);
                 store.resetProjection(tx -> {
                     table.reset(tx);
                     return true;
                 });
-            } else if (foreign != null) {
-                foreign.reset();
+            } else if (external != null) {
+                external.reset();
             }
         }
 
@@ -211,13 +215,13 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
             if (serving == dropped) {
                 return; // the stream was deleted meanwhile, and the child restarted at the first generation
             }
-            Generations<?> copies = ProjectionCapabilities.generations(child);
-            if (copies != null) {
+            Generations<?> generations = ProjectionCapabilities.generations(child);
+            if (generations != null) {
                 if (serving > dropped) {
                     // If activation has failed on every node, readers still use the old generation.
-                    ProjectionGeneration.activate(copies, () -> serving(child.name()));
+                    ProjectionGeneration.activate(generations, () -> serving(child.name()));
                 }
-                copies.drop(dropped);
+                generations.drop(dropped);
             } else {
                 LOG.warn(
                         "copy={} of child={} is left behind, since no live process runs the child with Generations: drop it manually",
@@ -228,15 +232,16 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
 
         @Override
         public GenerationComparison compare() throws Exception {
-            Inspectable<?> copies = (Inspectable<?>) Objects.requireNonNull(ProjectionCapabilities.generations(child));
-            copies.open(rebuild.generation()); // not opened yet if it received no event
+            Inspectable<?> generations =
+                    (Inspectable<?>) Objects.requireNonNull(ProjectionCapabilities.generations(child));
+            generations.open(rebuild.generation()); // not opened yet if it received no event
             Attachment serving = layout.attachment(child.name()).orElseThrow();
-            Attachment copy = layout.attachment(Attachment.copyOf(child.name(), rebuild.generation()))
+            Attachment generation = layout.attachment(Attachment.copyOf(child.name(), rebuild.generation()))
                     .orElseThrow();
             int partitions = layout.stream(serving.stream()).orElseThrow().partitions();
             long older = StartPositions.lacksUpTo(store, layout, serving);
             return new GenerationComparison(
-                    store, serving, copy, partitions, older, rebuild.lastEntity(), copies::read);
+                    store, serving, generation, partitions, older, rebuild.lastEntity(), generations::read);
         }
     }
 }

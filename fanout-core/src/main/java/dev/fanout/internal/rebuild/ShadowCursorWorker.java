@@ -27,7 +27,7 @@ import java.util.Optional;
  */
 final class ShadowCursorWorker implements Worker {
 
-    private static final long LOOK = Duration.ofMillis(100).toNanos();
+    private static final long POLL_INTERVAL = Duration.ofMillis(100).toNanos();
 
     private final CursorWorker<?> worker;
     private final LogCache logCache;
@@ -38,19 +38,22 @@ final class ShadowCursorWorker implements Worker {
     }
 
     static <T> Worker of(
-            PartitionBackfill.Part part, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
+            PartitionBackfill.Target target,
+            Store<T> store,
+            ChildRuntime<T> childRuntime,
+            CursorContext cursorContext) {
         LogCache logCache = new LogCache(cursorContext.settings());
-        Log log = new Followed(
-                store.log(), store.cursors(), part.serving(), part.rebuild().effects());
+        Log log = new TrailingLog(
+                store.log(), store.cursors(), target.serving(), target.rebuild().effects());
         CursorWorker<T> worker = new CursorWorker<>(
-                part.lease(),
-                part.attachment(),
-                part.partition(),
+                target.lease(),
+                target.attachment(),
+                target.partition(),
                 CursorStores.of(store).paged(log, store.cursors()),
                 childRuntime,
                 cursorContext.with(logCache, cursorContext.settings()),
                 () -> {});
-        worker.trust(false);
+        worker.setTrusted(false);
         return new ShadowCursorWorker(worker, logCache);
     }
 
@@ -64,11 +67,11 @@ final class ShadowCursorWorker implements Worker {
     public NextStep step() throws Exception {
         logCache.clear();
         NextStep nextStep = worker.step();
-        return nextStep.nanos() > LOOK ? new NextStep(LOOK, nextStep.idle()) : nextStep;
+        return nextStep.nanos() > POLL_INTERVAL ? new NextStep(POLL_INTERVAL, nextStep.idle()) : nextStep;
     }
 
     /** The log, truncated at the serving generation's cursor. */
-    private record Followed(Log log, Cursors<?> cursors, Attachment serving, boolean effects) implements Log {
+    private record TrailingLog(Log log, Cursors<?> cursors, Attachment serving, boolean effects) implements Log {
 
         @Override
         public Slab read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {

@@ -61,8 +61,8 @@ final class FrontierTracker {
      * Updates the frontier with one poll's rows, in ascending id order. {@code full} is true if the batch reached its
      * limit.
      */
-    void saw(Publication look, boolean full) {
-        List<Placed> placed = look.placed();
+    void update(Publication publication, boolean full) {
+        List<Placed> placed = publication.placed();
         List<Gap> open = new ArrayList<>(gaps);
         if (!placed.isEmpty()) {
             long top = placed.get(placed.size() - 1).id();
@@ -73,14 +73,14 @@ final class FrontierTracker {
             open = without(open, placed);
         }
         long shown = full ? placed.get(placed.size() - 1).id() : Long.MAX_VALUE;
-        gaps = merged(stillOpen(open, look, shown));
+        gaps = merged(stillOpen(open, publication, shown));
     }
 
-    private static List<Gap> stillOpen(List<Gap> open, Publication look, long shown) {
+    private static List<Gap> stillOpen(List<Gap> open, Publication publication, long shown) {
         List<Gap> still = new ArrayList<>(open.size());
         for (Gap gap : open) {
-            long since = gap.since == UNKNOWN && !look.placed().isEmpty() ? look.next() : gap.since;
-            boolean ended = since != UNKNOWN && since <= look.running();
+            long since = gap.since == UNKNOWN && !publication.placed().isEmpty() ? publication.next() : gap.since;
+            boolean ended = since != UNKNOWN && since <= publication.running();
             if (!ended || gap.to > shown) {
                 still.add(new Gap(gap.from, gap.to, since));
             }

@@ -60,7 +60,7 @@ final class PollScheduler {
     static final Duration HINT_POLL = Duration.ofNanos(500_000);
 
     /** How long after a local append its commit is expected. */
-    static final Duration HINT_LASTS = Duration.ofMillis(5);
+    static final Duration HINT_DURATION = Duration.ofMillis(5);
 
     private final Settings settings;
     private final Wakes wakes;
@@ -69,7 +69,7 @@ final class PollScheduler {
     private State state = State.AWAKE;
     private long horizon;
     private long lastRows;
-    private int emptyLooks;
+    private int emptyPolls;
     private long recentRows;
     private long halvedAt;
 
@@ -94,7 +94,7 @@ final class PollScheduler {
     NextStep afterRows(int rows, boolean full, long now) {
         boolean soonAfterTheLast = now - lastRows < settings.awakeFor().toNanos() / 2;
         lastRows = now;
-        emptyLooks = 0;
+        emptyPolls = 0;
         count(rows, now);
         if (soonAfterTheLast || full || recentRows >= BUSY_ROWS) {
             state = State.AWAKE;
@@ -113,12 +113,12 @@ final class PollScheduler {
     }
 
     /** Schedules the next poll after an empty one. {@code hinted} is true while a local commit is expected. */
-    NextStep afterNone(Publication look, long now, boolean hinted) {
-        emptyLooks++;
+    NextStep afterEmptyPoll(Publication publication, long now, boolean hinted) {
+        emptyPolls++;
         count(0, now);
         return switch (state) {
             case AWAKE -> awake(now, hinted);
-            case DROWSY -> drowsy(look, hinted);
+            case DROWSY -> drowsy(publication, hinted);
             case ASLEEP -> NextStep.after(hinted ? HINT_POLL : settings.pollInterval());
         };
     }
@@ -142,24 +142,24 @@ final class PollScheduler {
             if (drawn.isPresent()) {
                 horizon = drawn.getAsLong();
                 state = State.DROWSY;
-                emptyLooks = 0;
+                emptyPolls = 0;
                 return NextStep.NOW;
             }
         }
-        return hinted ? NextStep.after(HINT_POLL) : slower();
+        return hinted ? NextStep.after(HINT_POLL) : backOff();
     }
 
-    private NextStep drowsy(Publication look, boolean hinted) {
-        if (look.running() >= horizon) {
+    private NextStep drowsy(Publication publication, boolean hinted) {
+        if (publication.running() >= horizon) {
             state = State.ASLEEP;
             return NextStep.after(hinted ? HINT_POLL : settings.pollInterval());
         }
-        return hinted ? NextStep.after(HINT_POLL) : slower();
+        return hinted ? NextStep.after(HINT_POLL) : backOff();
     }
 
-    private NextStep slower() {
+    private NextStep backOff() {
         Duration longest = min(SLOWEST_POLL, settings.pollInterval());
-        return NextStep.after(min(AWAKE_POLL.multipliedBy(1L << Math.min(emptyLooks, 20)), longest));
+        return NextStep.after(min(AWAKE_POLL.multipliedBy(1L << Math.min(emptyPolls, 20)), longest));
     }
 
     private static Duration min(Duration one, Duration other) {

@@ -60,7 +60,7 @@ public final class RelayWorker implements Worker {
      * The pause between full outbox scans, as a multiple of the last scan's duration. The incremental polls in between
      * see all new rows.
      */
-    private static final int SELDOM = 20;
+    private static final int FULL_SCAN_PAUSE_FACTOR = 20;
 
     private final Lease lease;
     private final int lane;
@@ -78,27 +78,27 @@ public final class RelayWorker implements Worker {
     private final AtomicBoolean hintPending = new AtomicBoolean();
     private volatile boolean busy;
 
-    private @Nullable Memory memory;
-    private boolean bare;
+    private @Nullable CachedState cachedState;
+    private boolean skipReadBack;
 
     /** The state that can be reloaded from the store. */
-    private static final class Memory {
+    private static final class CachedState {
         private final FrontierTracker frontier;
         private final PollScheduler pollScheduler;
         private final Map<StreamPartition, Long> tails = new HashMap<>();
-        private long lastLook;
+        private long lastPoll;
         /** The earliest time of the next full outbox scan. */
-        private long fullFrom;
+        private long nextFullScan;
 
         private boolean more;
-        private boolean unkept;
+        private boolean frontierDirty;
         private long lastRows;
 
-        Memory(FrontierTracker frontier, PollScheduler pollScheduler, long lastLook) {
+        CachedState(FrontierTracker frontier, PollScheduler pollScheduler, long lastPoll) {
             this.frontier = frontier;
             this.pollScheduler = pollScheduler;
-            this.lastLook = lastLook;
-            this.fullFrom = lastLook;
+            this.lastPoll = lastPoll;
+            this.nextFullScan = lastPoll;
         }
     }
 
@@ -152,7 +152,7 @@ public final class RelayWorker implements Worker {
      * @return the delay until the next step; empty if one is already scheduled
      */
     public Optional<Duration> hinted() {
-        hintedUntil.set(platform.nanoTime() + PollScheduler.HINT_LASTS.toNanos());
+        hintedUntil.set(platform.nanoTime() + PollScheduler.HINT_DURATION.toNanos());
         return busy || hintPending.getAndSet(true) ? Optional.empty() : Optional.of(PollScheduler.HINT_POLL);
     }
 
@@ -163,23 +163,23 @@ public final class RelayWorker implements Worker {
             return NextStep.idleFor(settings.reconcileInterval());
         }
         try {
-            return look(memory());
+            return poll(cachedState());
         } catch (FencedException stale) {
             listener.fenced(lease.resource());
             leaseGuard.lost(lease);
             return NextStep.ON_SIGNAL;
         } catch (ForgottenException forgotten) {
             listener.reloaded(lease.resource());
-            memory = null;
+            cachedState = null;
             logCache.clear();
             return NextStep.NOW;
-        } catch (UnreadableException | OutOfMemoryError tooMuch) {
-            return withoutEvents(tooMuch);
+        } catch (UnreadableException | OutOfMemoryError cause) {
+            return withoutEvents(cause);
         } catch (RuntimeException failure) {
             // The backoff after a failure is long, so let a notification or a reconnect end it.
             busy = false;
             // The response may have been too large for the network timeout.
-            bare = true;
+            skipReadBack = true;
             throw failure;
         }
     }
@@ -188,84 +188,83 @@ public final class RelayWorker implements Worker {
      * Makes the next poll publish without reading events back. An unreadable event must not stop the lane; the cursors
      * that reach it handle it. The failed poll may have published rows, so the cursors are told to query the log.
      */
-    private NextStep withoutEvents(Throwable tooMuch) {
-        memory = null;
+    private NextStep withoutEvents(Throwable cause) {
+        cachedState = null;
         logCache.clear();
         logCache.allGrown();
-        if (bare) {
+        if (skipReadBack) {
             busy = false;
-            throw new FanoutException(
-                    "lane " + lane + " can't be published, even without reading events back", tooMuch);
+            throw new FanoutException("lane " + lane + " can't be published, even without reading events back", cause);
         }
-        bare = true;
-        LOG.warn("lane={} events can't be read back, publishing continues without reading them", lane, tooMuch);
+        skipReadBack = true;
+        LOG.warn("lane={} events can't be read back, publishing continues without reading them", lane, cause);
         return NextStep.NOW;
     }
 
-    private Memory memory() {
-        if (memory == null) {
+    private CachedState cachedState() {
+        if (cachedState == null) {
             long now = platform.nanoTime();
-            memory = new Memory(
+            cachedState = new CachedState(
                     new FrontierTracker(outbox.frontier(lane)),
                     new PollScheduler(settings, wakes, lane, now),
                     now - settings.pollInterval().toNanos());
         }
-        return memory;
+        return cachedState;
     }
 
-    private NextStep look(Memory known) {
+    private NextStep poll(CachedState state) {
         long begun = platform.nanoTime();
-        WakeSource told = woken.getAndSet(null);
-        WakeSource source = told != null ? told : unbidden(known, begun);
+        WakeSource notifiedBy = woken.getAndSet(null);
+        WakeSource source = notifiedBy != null ? notifiedBy : inferWakeSource(state, begun);
         // After a failure the database may have lost cached publications, and only a poll that moves rows detects that.
-        boolean expected = told != null || known.more || busy || bare;
-        boolean whole = source == WakeSource.BACKSTOP && begun - known.fullFrom >= 0;
-        Publication look;
+        boolean expected = notifiedBy != null || state.more || busy || skipReadBack;
+        boolean fullScan = source == WakeSource.BACKSTOP && begun - state.nextFullScan >= 0;
+        Publication publication;
         try {
-            look = outbox.publish(request(known, whole, expected));
+            publication = outbox.publish(request(state, fullScan, expected));
         } finally {
-            if (whole) {
+            if (fullScan) {
                 long now = platform.nanoTime();
-                known.fullFrom = now + SELDOM * (now - begun);
+                state.nextFullScan = now + FULL_SCAN_PAUSE_FACTOR * (now - begun);
             }
         }
         afterFailure();
-        known.lastLook = begun;
-        int rows = look.placed().size();
+        state.lastPoll = begun;
+        int rows = publication.placed().size();
         boolean full = rows >= settings.slabRecords();
-        known.more = full;
-        known.frontier.saw(look, full);
+        state.more = full;
+        state.frontier.update(publication, full);
         if (rows > 0) {
-            handOn(known, look.placed());
+            cachePublished(state, publication.placed());
             listener.published(lane, rows, source);
-            known.unkept = true;
-            known.lastRows = begun;
-        } else if (begun - known.lastRows >= QUIET.toNanos()) {
-            keep(known);
+            state.frontierDirty = true;
+            state.lastRows = begun;
+        } else if (begun - state.lastRows >= QUIET.toNanos()) {
+            storeFrontier(state);
         }
         NextStep nextStep = rows == 0
-                ? known.pollScheduler.afterNone(look, platform.nanoTime(), isHinted())
-                : known.pollScheduler.afterRows(rows, full, platform.nanoTime());
-        busy = known.pollScheduler.isBusy();
+                ? state.pollScheduler.afterEmptyPoll(publication, platform.nanoTime(), isHinted())
+                : state.pollScheduler.afterRows(rows, full, platform.nanoTime());
+        busy = state.pollScheduler.isBusy();
         return nextStep;
     }
 
     /** Stores the frontier if it has changed. A publication stores only the frontier that preceded it. */
-    private void keep(Memory known) {
-        if (known.unkept) {
-            outbox.keep(lease, lane, known.frontier.frontier(), known.tails);
-            known.unkept = false;
+    private void storeFrontier(CachedState state) {
+        if (state.frontierDirty) {
+            outbox.keep(lease, lane, state.frontier.frontier(), state.tails);
+            state.frontierDirty = false;
         }
     }
 
     /** Stores the frontier for the next owner. Call after the last step and before releasing the lease. */
-    public void leave() {
-        Memory known = memory;
-        if (known == null || !leaseGuard.holds(lease)) {
+    public void storeFinalFrontier() {
+        CachedState state = cachedState;
+        if (state == null || !leaseGuard.holds(lease)) {
             return;
         }
         try {
-            keep(known);
+            storeFrontier(state);
         } catch (RuntimeException failure) {
             // The older stored frontier is still correct.
             LOG.debug("lane={} the frontier was not stored", lane, failure);
@@ -274,14 +273,14 @@ public final class RelayWorker implements Worker {
 
     /** Notifies the local cursors after a failure, because a poll whose response was lost may have published rows. */
     private void afterFailure() {
-        if (bare) {
-            bare = false;
+        if (skipReadBack) {
+            skipReadBack = false;
             logCache.allGrown();
         }
     }
 
-    private WakeSource unbidden(Memory known, long now) {
-        boolean undisturbed = now - known.lastLook >= settings.pollInterval().toNanos();
+    private WakeSource inferWakeSource(CachedState state, long now) {
+        boolean undisturbed = now - state.lastPoll >= settings.pollInterval().toNanos();
         return undisturbed ? WakeSource.BACKSTOP : isHinted() ? WakeSource.LOCAL : WakeSource.POLL;
     }
 
@@ -289,27 +288,27 @@ public final class RelayWorker implements Worker {
         return platform.nanoTime() - hintedUntil.get() < 0;
     }
 
-    private Outbox.Request request(Memory known, boolean full, boolean expected) {
+    private Outbox.Request request(CachedState state, boolean full, boolean expected) {
         return new Outbox.Request(
                 lease,
                 lane,
-                known.frontier.frontier(),
+                state.frontier.frontier(),
                 full,
                 expected,
                 settings.slabRecords(),
                 settings.slabBytes(),
-                !bare && logCache.isWanted(known.tails),
-                known.tails,
+                !skipReadBack && logCache.isWanted(state.tails),
+                state.tails,
                 othersListen.getAsBoolean());
     }
 
-    private void handOn(Memory known, List<Placed> placed) {
+    private void cachePublished(CachedState state, List<Placed> placed) {
         Map<StreamPartition, List<LogRecord>> records = new LinkedHashMap<>();
         for (Placed row : placed) {
-            known.tails.put(row.at(), row.position() + 1);
+            state.tails.put(row.at(), row.position() + 1);
             List<LogRecord> of = records.computeIfAbsent(row.at(), at -> new ArrayList<>());
             row.record().ifPresent(of::add);
         }
-        records.forEach((at, fresher) -> logCache.published(at, known.tails.getOrDefault(at, 0L), fresher));
+        records.forEach((at, fresher) -> logCache.published(at, state.tails.getOrDefault(at, 0L), fresher));
     }
 }

@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
  * Detects jumps of the database clock by comparing it with this node's monotonic clock.
  *
  * <p>The first reading proves nothing. A reading that deviates from the expected time by more than {@link #TOLERANCE},
- * in either direction, is a jump. The clock is trusted again after it has run steadily for {@link #TRUST}, which gives
+ * in either direction, is a jump. The clock is trusted again after it has run steadily for {@link #QUARANTINE}, which gives
  * an operator time to correct it.
  */
 final class ClockJumpDetector {
 
     static final Duration TOLERANCE = Duration.ofMinutes(1);
-    static final Duration TRUST = Duration.ofHours(1);
+    static final Duration QUARANTINE = Duration.ofHours(1);
 
     private @Nullable Instant last;
     private long lastNanos;
@@ -31,7 +31,7 @@ final class ClockJumpDetector {
         /** The reading disagrees with the previous one. */
         JUMPED,
         /** The reading agrees with the previous one, but the clock jumped recently. */
-        DOUBTED
+        RECENTLY_JUMPED
     }
 
     /**
@@ -40,7 +40,7 @@ final class ClockJumpDetector {
      * @param now the database time
      * @param nanos the monotonic time just before the reading
      */
-    Verdict saw(Instant now, long nanos) {
+    Verdict observe(Instant now, long nanos) {
         Instant before = last;
         long passed = nanos - lastNanos;
         last = now;
@@ -54,8 +54,8 @@ final class ClockJumpDetector {
             jumpedAt = nanos;
             return Verdict.JUMPED;
         }
-        if (jumped && nanos - jumpedAt < TRUST.toNanos()) {
-            return Verdict.DOUBTED;
+        if (jumped && nanos - jumpedAt < QUARANTINE.toNanos()) {
+            return Verdict.RECENTLY_JUMPED;
         }
         jumped = false;
         return Verdict.STEADY;

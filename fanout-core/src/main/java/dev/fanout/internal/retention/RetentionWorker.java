@@ -42,7 +42,7 @@ public final class RetentionWorker implements Worker {
     private final Platform platform;
     private final LeaseGuard leaseGuard;
     private final ClockJumpDetector clock = new ClockJumpDetector();
-    private final Map<StreamPartition, Long> kept = new HashMap<>();
+    private final Map<StreamPartition, Long> firstRetained = new HashMap<>();
 
     /** Creates the worker. It pauses for 60 reconcile intervals, a minute by default. */
     public RetentionWorker(
@@ -71,31 +71,31 @@ public final class RetentionWorker implements Worker {
             return NextStep.idleFor(settings.reconcileInterval());
         }
         try {
-            return look();
+            return poll();
         } catch (FencedException stale) {
             leaseGuard.lost(lease);
             return NextStep.ON_SIGNAL;
         }
     }
 
-    private NextStep look() {
+    private NextStep poll() {
         long nanos = platform.nanoTime();
         Instant now = retention.now();
-        return switch (clock.saw(now, nanos)) {
-            case STEADY -> remove(now) ? NextStep.NOW : rest();
+        return switch (clock.observe(now, nanos)) {
+            case STEADY -> remove(now) ? NextStep.NOW : pause();
             case JUMPED -> {
                 LOG.warn(
                         "the database's clock jumped to now={}: no records are removed until it has run steadily for {};"
                                 + " correct the clock",
                         now,
-                        ClockJumpDetector.TRUST);
-                yield rest();
+                        ClockJumpDetector.QUARANTINE);
+                yield pause();
             }
-            case FIRST, DOUBTED -> rest();
+            case FIRST, RECENTLY_JUMPED -> pause();
         };
     }
 
-    private NextStep rest() {
+    private NextStep pause() {
         return NextStep.after(settings.reconcileInterval().multipliedBy(60));
     }
 
@@ -104,7 +104,7 @@ public final class RetentionWorker implements Worker {
         Layout known = layout.get();
         boolean more = false;
         for (Layout.Stream stream : known.streams()) {
-            Instant before = now.minus(keptFor(stream, known));
+            Instant before = now.minus(effectiveRetention(stream, known));
             for (int partition = 0; partition < stream.partitions(); partition++) {
                 more |= remove(new StreamPartition(stream.no(), partition), before);
             }
@@ -113,14 +113,14 @@ public final class RetentionWorker implements Worker {
     }
 
     private boolean remove(StreamPartition partition, Instant before) {
-        long from = kept.getOrDefault(partition, 0L);
+        long from = firstRetained.getOrDefault(partition, 0L);
         Retention.Batch batch = retention.remove(lease, partition, from, before, settings.slabRecords());
-        kept.put(partition, batch.next());
+        firstRetained.put(partition, batch.next());
         return batch.records() >= settings.slabRecords();
     }
 
     /** Returns the stream's retention, extended if a delayed child needs more. */
-    private static Duration keptFor(Layout.Stream stream, Layout layout) {
+    private static Duration effectiveRetention(Layout.Stream stream, Layout layout) {
         Duration longest = layout.attachments().stream()
                 .filter(attachment -> attachment.stream() == stream.no())
                 .map(Layout.Attachment::delay)

@@ -14,7 +14,7 @@ public final class Arguments {
      *
      * @throws NullPointerException with the argument's name and, for an element, its index
      */
-    public static <C extends Collection<?>> C complete(String name, C all) {
+    public static <C extends Collection<?>> C requireNonNullElements(String name, C all) {
         int place = 0;
         for (Object one : Objects.requireNonNull(all, name)) {
             if (one == null) {

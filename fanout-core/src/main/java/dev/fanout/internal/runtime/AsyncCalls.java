@@ -19,21 +19,21 @@ public final class AsyncCalls {
     private AsyncCalls() {}
 
     /** Starts a call. The future fails immediately if the platform has been shut down. */
-    public static <R> CompletableFuture<R> begin(Platform platform, Supplier<R> call) {
-        CompletableFuture<R> answer = new CompletableFuture<>();
+    public static <R> CompletableFuture<R> submit(Platform platform, Supplier<R> call) {
+        CompletableFuture<R> future = new CompletableFuture<>();
         try {
-            platform.execute(() -> answer(call, answer));
+            platform.execute(() -> complete(call, future));
         } catch (RejectedExecutionException shutDown) {
-            answer.completeExceptionally(shutDown);
+            future.completeExceptionally(shutDown);
         }
-        return answer;
+        return future;
     }
 
-    private static <R> void answer(Supplier<R> call, CompletableFuture<R> answer) {
+    private static <R> void complete(Supplier<R> call, CompletableFuture<R> future) {
         try {
-            answer.complete(call.get());
+            future.complete(call.get());
         } catch (Throwable failure) {
-            answer.completeExceptionally(failure);
+            future.completeExceptionally(failure);
         }
     }
 

@@ -11,19 +11,21 @@ import java.time.Duration;
 public final class Backoff {
 
     private final Platform platform;
-    private final Duration first;
-    private final Duration longest;
+    private final Duration initialDelay;
+    private final Duration maxDelay;
 
-    public Backoff(Platform platform, Duration first, Duration longest) {
+    public Backoff(Platform platform, Duration initialDelay, Duration maxDelay) {
         this.platform = platform;
-        this.first = first;
-        this.longest = longest;
+        this.initialDelay = initialDelay;
+        this.maxDelay = maxDelay;
     }
 
     /** Returns the delay after a number of consecutive failures, which must be at least 1. */
-    public Duration pause(int failures) {
+    public Duration delay(int failures) {
         int doublings = Math.min(failures - 1, 20);
-        long full = first.toNanos() < longest.toNanos() >> doublings ? first.toNanos() << doublings : longest.toNanos();
+        long full = initialDelay.toNanos() < maxDelay.toNanos() >> doublings
+                ? initialDelay.toNanos() << doublings
+                : maxDelay.toNanos();
         long half = Math.max(1, full / 2);
         return Duration.ofNanos(full - Math.floorMod(platform.random(), half));
     }

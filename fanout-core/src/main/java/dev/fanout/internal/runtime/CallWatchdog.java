@@ -25,20 +25,20 @@ public final class CallWatchdog implements AutoCloseable {
 
     private final Platform platform;
     private final Duration timeout;
-    private final Supplier<Duration> patience;
-    private final @Nullable HangListener cursorReporter;
+    private final Supplier<Duration> remainingIdleTime;
+    private final @Nullable HangListener hangListener;
     private final Thread thread = Thread.currentThread();
 
     private boolean running;
     private boolean interrupted;
-    private boolean told;
+    private boolean hangReported;
     private boolean closed;
     /** How long the call left its transaction idle, if that caused the interrupt. */
     private @Nullable Duration idle;
     /** The idle timeout of the current call. */
-    private Duration mostIdle = FOREVER;
+    private Duration idleTimeout = FOREVER;
 
-    private long begun;
+    private long startNanos;
     /** Nanoseconds from the start of the current call until the next interrupt or report. */
     private long due;
 
@@ -48,15 +48,18 @@ public final class CallWatchdog implements AutoCloseable {
      * Creates a watchdog for the calling thread.
      *
      * @param timeout the maximum duration of a call
-     * @param patience supplies how much longer the call may leave its transaction idle
-     * @param cursorReporter receives reports of a call that ignores its interrupt
+     * @param remainingIdleTime supplies how much longer the call may leave its transaction idle
+     * @param hangListener receives reports of a call that ignores its interrupt
      */
     public CallWatchdog(
-            Platform platform, Duration timeout, Supplier<Duration> patience, @Nullable HangListener cursorReporter) {
+            Platform platform,
+            Duration timeout,
+            Supplier<Duration> remainingIdleTime,
+            @Nullable HangListener hangListener) {
         this.platform = platform;
         this.timeout = timeout;
-        this.patience = patience;
-        this.cursorReporter = cursorReporter;
+        this.remainingIdleTime = remainingIdleTime;
+        this.hangListener = hangListener;
     }
 
     /** Creates a watchdog that does not report hanging calls, for a thread that no partition waits for. */
@@ -68,13 +71,14 @@ public final class CallWatchdog implements AutoCloseable {
     public synchronized void begin() {
         running = true;
         interrupted = false;
-        told = false;
+        hangReported = false;
         idle = null;
-        mostIdle = patience.get();
-        begun = platform.nanoTime();
+        idleTimeout = remainingIdleTime.get();
+        startNanos = platform.nanoTime();
         due = AsyncCalls.nanos(timeout);
         if (timer == null) {
-            timer = platform.schedule(Duration.ofNanos(Math.min(due, AsyncCalls.nanos(mostIdle))), this::look);
+            timer = platform.schedule(
+                    Duration.ofNanos(Math.min(due, AsyncCalls.nanos(idleTimeout))), this::checkTimeout);
         }
     }
 
@@ -87,8 +91,8 @@ public final class CallWatchdog implements AutoCloseable {
     public synchronized boolean end() {
         running = false;
         Thread.interrupted();
-        if (told && cursorReporter != null) {
-            cursorReporter.returned(Duration.ofNanos(platform.nanoTime() - begun));
+        if (hangReported && hangListener != null) {
+            hangListener.returned(Duration.ofNanos(platform.nanoTime() - startNanos));
         }
         return interrupted;
     }
@@ -104,18 +108,18 @@ public final class CallWatchdog implements AutoCloseable {
             passes = function.test(event);
         } catch (Throwable failure) {
             if (end()) {
-                throw late(failure);
+                throw timeoutException(failure);
             }
             throw failure;
         }
         if (end()) {
-            throw late(null);
+            throw timeoutException(null);
         }
         return passes;
     }
 
     /** Creates the exception for a call that the watchdog interrupted. */
-    public synchronized HandlerTimeoutException late(@Nullable Throwable failure) {
+    public synchronized HandlerTimeoutException timeoutException(@Nullable Throwable failure) {
         return idle == null
                 ? new HandlerTimeoutException(timeout, failure)
                 : HandlerTimeoutException.idle(idle, failure);
@@ -125,22 +129,22 @@ public final class CallWatchdog implements AutoCloseable {
      * Runs on the timer thread. MUST hold the lock, so that it never interrupts a thread that has moved on to other
      * work.
      */
-    private synchronized void look() {
+    private synchronized void checkTimeout() {
         timer = null;
         if (closed || !running) {
             return;
         }
-        long elapsed = platform.nanoTime() - begun;
-        Duration bears = interrupted ? FOREVER : patience.get();
+        long elapsed = platform.nanoTime() - startNanos;
+        Duration idleTimeLeft = interrupted ? FOREVER : remainingIdleTime.get();
         try {
             if (elapsed >= due) {
-                act(elapsed);
-            } else if (bears.isZero() || bears.isNegative()) {
-                idle = mostIdle;
+                interruptOrReport(elapsed);
+            } else if (idleTimeLeft.isZero() || idleTimeLeft.isNegative()) {
+                idle = idleTimeout;
                 interrupt();
             }
-            long next = interrupted ? due - elapsed : Math.min(due - elapsed, AsyncCalls.nanos(bears));
-            timer = platform.schedule(Duration.ofNanos(next), this::look);
+            long next = interrupted ? due - elapsed : Math.min(due - elapsed, AsyncCalls.nanos(idleTimeLeft));
+            timer = platform.schedule(Duration.ofNanos(next), this::checkTimeout);
         } catch (RejectedExecutionException shutDown) {
             // The engine has interrupted the call and closed without waiting for it, so there is nothing to report.
             timer = null;
@@ -152,12 +156,12 @@ public final class CallWatchdog implements AutoCloseable {
         thread.interrupt();
     }
 
-    private void act(long elapsed) {
+    private void interruptOrReport(long elapsed) {
         if (!interrupted) {
             interrupt();
-        } else if (cursorReporter != null) {
-            HangListener to = cursorReporter;
-            told = true;
+        } else if (hangListener != null) {
+            HangListener to = hangListener;
+            hangReported = true;
             // Listeners are application code and must not block the shared timer thread.
             platform.execute(() -> to.hangs(Duration.ofNanos(elapsed)));
         }

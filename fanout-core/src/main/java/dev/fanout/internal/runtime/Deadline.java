@@ -13,15 +13,15 @@ public record Deadline(long begun, Duration length) {
      * failed attempt if that was longer. The worker then checkpoints what is settled, checks for shutdown, and retries
      * the rest as a batch.
      */
-    public static Deadline forParts(long wholeBegun, long now) {
-        return new Deadline(now, Duration.ofNanos(Math.max(SECOND, now - wholeBegun)));
+    public static Deadline forSplitRetry(long batchStart, long now) {
+        return new Deadline(now, Duration.ofNanos(Math.max(SECOND, now - batchStart)));
     }
 
-    public boolean isOver(long now) {
-        return left(now).isZero();
+    public boolean isExpired(long now) {
+        return remaining(now).isZero();
     }
 
-    public Duration left(long now) {
+    public Duration remaining(long now) {
         Duration left = length.minusNanos(now - begun);
         return left.isNegative() ? Duration.ZERO : left;
     }

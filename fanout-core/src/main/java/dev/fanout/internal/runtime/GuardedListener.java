@@ -26,10 +26,10 @@ public record GuardedListener(List<FanoutListener> delegates) implements FanoutL
                 .toList());
     }
 
-    private void tell(Consumer<FanoutListener> news) {
+    private void notifyEach(Consumer<FanoutListener> callback) {
         for (FanoutListener delegate : delegates) {
             try {
-                news.accept(delegate);
+                callback.accept(delegate);
             } catch (Throwable failure) {
                 // Catches Throwable: a listener may throw a LinkageError, or a checked exception from another JVM
                 // language.
@@ -40,121 +40,121 @@ public record GuardedListener(List<FanoutListener> delegates) implements FanoutL
 
     @Override
     public void published(int lane, int events, WakeSource source) {
-        tell(l -> l.published(lane, events, source));
+        notifyEach(l -> l.published(lane, events, source));
     }
 
     @Override
     public void delivered(String child, int partition, long applied, long gated, long skipped, long filtered) {
-        tell(l -> l.delivered(child, partition, applied, gated, skipped, filtered));
+        notifyEach(l -> l.delivered(child, partition, applied, gated, skipped, filtered));
     }
 
     @Override
     public void acknowledged(String child, int partition, List<Event> events) {
-        tell(l -> l.acknowledged(child, partition, events));
+        notifyEach(l -> l.acknowledged(child, partition, events));
     }
 
     @Override
     public void failed(String child, int partition, int attempts, @Nullable Throwable cause, Duration pause) {
-        tell(l -> l.failed(child, partition, attempts, cause, pause));
+        notifyEach(l -> l.failed(child, partition, attempts, cause, pause));
     }
 
     @Override
     public void hanging(String child, int partition, Duration elapsed) {
-        tell(l -> l.hanging(child, partition, elapsed));
+        notifyEach(l -> l.hanging(child, partition, elapsed));
     }
 
     @Override
     public void parked(String child, int partition, Event event, String cause) {
-        tell(l -> l.parked(child, partition, event, cause));
+        notifyEach(l -> l.parked(child, partition, event, cause));
     }
 
     @Override
     public void instanceFailed(String queue, String tenant, String instance, int attempts, Throwable cause) {
-        tell(l -> l.instanceFailed(queue, tenant, instance, attempts, cause));
+        notifyEach(l -> l.instanceFailed(queue, tenant, instance, attempts, cause));
     }
 
     @Override
     public void instanceParked(String queue, String tenant, String instance, String cause) {
-        tell(l -> l.instanceParked(queue, tenant, instance, cause));
+        notifyEach(l -> l.instanceParked(queue, tenant, instance, cause));
     }
 
     @Override
     public void instanceSaturated(String queue, String tenant, String instance) {
-        tell(l -> l.instanceSaturated(queue, tenant, instance));
+        notifyEach(l -> l.instanceSaturated(queue, tenant, instance));
     }
 
     @Override
     public void itemDead(String queue, String tenant, String instance, String cause) {
-        tell(l -> l.itemDead(queue, tenant, instance, cause));
+        notifyEach(l -> l.itemDead(queue, tenant, instance, cause));
     }
 
     @Override
     public void depth(String queue, String tenant, String instance, int items) {
-        tell(l -> l.depth(queue, tenant, instance, items));
+        notifyEach(l -> l.depth(queue, tenant, instance, items));
     }
 
     @Override
     public void lag(String child, int partition, long records) {
-        tell(l -> l.lag(child, partition, records));
+        notifyEach(l -> l.lag(child, partition, records));
     }
 
     @Override
     public void lagChanged(String resource, Status.Lag lag) {
-        tell(l -> l.lagChanged(resource, lag));
+        notifyEach(l -> l.lagChanged(resource, lag));
     }
 
     @Override
     public void lost(String child, int partition, long records) {
-        tell(l -> l.lost(child, partition, records));
+        notifyEach(l -> l.lost(child, partition, records));
     }
 
     @Override
     public void leaseTaken(String resource, long token) {
-        tell(l -> l.leaseTaken(resource, token));
+        notifyEach(l -> l.leaseTaken(resource, token));
     }
 
     @Override
     public void leaseReleased(String resource) {
-        tell(l -> l.leaseReleased(resource));
+        notifyEach(l -> l.leaseReleased(resource));
     }
 
     @Override
     public void leaseLost(String resource) {
-        tell(l -> l.leaseLost(resource));
+        notifyEach(l -> l.leaseLost(resource));
     }
 
     @Override
     public void fenced(String resource) {
-        tell(l -> l.fenced(resource));
+        notifyEach(l -> l.fenced(resource));
     }
 
     @Override
     public void reloaded(String resource) {
-        tell(l -> l.reloaded(resource));
+        notifyEach(l -> l.reloaded(resource));
     }
 
     @Override
     public void rebuilding(Rebuild rebuild) {
-        tell(l -> l.rebuilding(rebuild));
+        notifyEach(l -> l.rebuilding(rebuild));
     }
 
     @Override
     public void restored(int incarnation) {
-        tell(l -> l.restored(incarnation));
+        notifyEach(l -> l.restored(incarnation));
     }
 
     @Override
     public void unowned(String child) {
-        tell(l -> l.unowned(child));
+        notifyEach(l -> l.unowned(child));
     }
 
     @Override
     public void storeUnavailable(Throwable cause) {
-        tell(l -> l.storeUnavailable(cause));
+        notifyEach(l -> l.storeUnavailable(cause));
     }
 
     @Override
     public void storeAvailable() {
-        tell(FanoutListener::storeAvailable);
+        notifyEach(FanoutListener::storeAvailable);
     }
 }

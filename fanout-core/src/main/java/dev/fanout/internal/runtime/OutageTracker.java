@@ -18,31 +18,31 @@ import java.util.Set;
  * connections. A stopped worker is no evidence of recovery, so only a successful step ends the outage. A step that
  * starts before an outage ends and fails afterwards was waiting on an old connection, and does not start a new outage.
  * <p>A pool discovers its dead connections one at a time, so several short outages often follow a real one. The
- * listener is notified of each, but those that end within {@link #AFTERMATH} log no warning.
+ * listener is notified of each, but those that end within {@link #QUIET_PERIOD} log no warning.
  */
 public final class OutageTracker {
 
     private static final SafeLogger LOG = SafeLogger.of(OutageTracker.class);
 
     /** How long warnings are suppressed after recovery has been logged. */
-    private static final Duration AFTERMATH = Duration.ofSeconds(5);
+    private static final Duration QUIET_PERIOD = Duration.ofSeconds(5);
 
     private final Platform platform;
     private final Backoff backoff;
     private final FanoutListener listener;
     private final Map<String, Integer> failures = new HashMap<>();
-    private final Set<String> cutOff = new HashSet<>();
+    private final Set<String> affectedWorkers = new HashSet<>();
     private boolean storeDown;
 
     /** Whether an outage warning has been logged and its recovery has not. */
     private boolean warned;
 
-    private long over;
-    private long silentUntil;
+    private long endedOutages;
+    private long suppressWarningsUntil;
 
     public OutageTracker(Platform platform, Backoff backoff, FanoutListener listener) {
         this.platform = platform;
-        this.silentUntil = platform.nanoTime();
+        this.suppressWarningsUntil = platform.nanoTime();
         this.backoff = backoff;
         this.listener = listener;
     }
@@ -51,22 +51,22 @@ public final class OutageTracker {
      * Returns the number of outages that have ended. The caller reads it before a step and passes it to {@link
      * #failed}.
      */
-    public synchronized long over() {
-        return over;
+    public synchronized long endedOutages() {
+        return endedOutages;
     }
 
     /**
      * Returns whether an outage is in progress or has ended since an earlier time, which can explain other failures in
      * that period.
      *
-     * @param since the result of {@link #over()} at that time
+     * @param since the result of {@link #endedOutages()} at that time
      */
     public synchronized boolean anySince(long since) {
-        return storeDown || over != since;
+        return storeDown || endedOutages != since;
     }
 
     /** Warns that the application is waiting for a slow store. If an outage follows, no second warning is logged. */
-    public void silent() {
+    public void warnSlowStore() {
         if (firstWarning()) {
             LOG.warn("the database has not answered yet; the application continues while the engine waits");
         }
@@ -81,24 +81,24 @@ public final class OutageTracker {
     /**
      * Records a failed step and returns the worker's backoff delay.
      *
-     * @param since the result of {@link #over()} when the step started
+     * @param since the result of {@link #endedOutages()} when the step started
      */
     public Duration failed(String worker, long since, Throwable failure) {
         int count;
         boolean nowDown = false;
-        boolean news = false;
+        boolean shouldWarn = false;
         synchronized (this) {
             count = failures.merge(worker, 1, Integer::sum);
             if (!(failure instanceof StoreUnavailableException)) {
-                cutOff.remove(worker);
-            } else if (since == over) {
-                cutOff.add(worker);
+                affectedWorkers.remove(worker);
+            } else if (since == endedOutages) {
+                affectedWorkers.add(worker);
                 nowDown = !storeDown;
                 storeDown = true;
-                news = platform.nanoTime() - silentUntil >= 0 && firstWarning();
+                shouldWarn = platform.nanoTime() - suppressWarningsUntil >= 0 && firstWarning();
             }
         }
-        if (news) {
+        if (shouldWarn) {
             LOG.warn("database unavailable, the engine waits and retries cause={}", failure.toString());
         } else if (nowDown) {
             LOG.info("a connection to the database failed, the engine retries cause={}", failure.toString());
@@ -110,30 +110,30 @@ public final class OutageTracker {
         if (nowDown) {
             listener.storeUnavailable(failure);
         }
-        return backoff.pause(count);
+        return backoff.delay(count);
     }
 
     /** Records a successful step. */
     public void succeeded(String worker) {
         boolean nowUp;
-        boolean news;
+        boolean shouldWarn;
         synchronized (this) {
             if (failures.isEmpty() && !warned && !storeDown) {
                 return;
             }
-            forget(worker);
-            nowUp = storeDown && cutOff.isEmpty();
-            news = nowUp && warned;
+            clearFailures(worker);
+            nowUp = storeDown && affectedWorkers.isEmpty();
+            shouldWarn = nowUp && warned;
             warned &= storeDown && !nowUp;
-            if (news) {
-                silentUntil = platform.nanoTime() + AFTERMATH.toNanos();
+            if (shouldWarn) {
+                suppressWarningsUntil = platform.nanoTime() + QUIET_PERIOD.toNanos();
             }
             if (nowUp) {
                 storeDown = false;
-                over++;
+                endedOutages++;
             }
         }
-        if (news) {
+        if (shouldWarn) {
             LOG.warn("database available again");
         }
         if (nowUp) {
@@ -143,11 +143,11 @@ public final class OutageTracker {
 
     /** Records that a worker has stopped. */
     public synchronized void ended(String worker) {
-        forget(worker);
+        clearFailures(worker);
     }
 
-    private void forget(String worker) {
+    private void clearFailures(String worker) {
         failures.remove(worker);
-        cutOff.remove(worker);
+        affectedWorkers.remove(worker);
     }
 }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 public final class Throwables {
 
     /** The maximum number of causes to inspect. */
-    private static final int DEEPEST = 100;
+    private static final int MAX_CAUSES = 100;
 
     private Throwables() {}
 
@@ -59,7 +59,7 @@ public final class Throwables {
         Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         try {
             for (Throwable link = cause;
-                    link != null && chain.size() < DEEPEST && seen.add(link);
+                    link != null && chain.size() < MAX_CAUSES && seen.add(link);
                     link = link.getCause()) {
                 chain.add(link);
             }
@@ -76,7 +76,7 @@ public final class Throwables {
     public static boolean isUnreadable(Throwable cause) {
         try {
             return Stream.iterate(cause, Objects::nonNull, Throwable::getCause)
-                    .limit(DEEPEST)
+                    .limit(MAX_CAUSES)
                     .anyMatch(CodecException.class::isInstance);
         } catch (RuntimeException | StackOverflowError broken) {
             return false;

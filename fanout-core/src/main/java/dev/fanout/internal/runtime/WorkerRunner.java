@@ -83,7 +83,7 @@ public final class WorkerRunner {
     private void run() {
         boolean more = begin();
         while (more) {
-            more = settle(stepOrPause());
+            more = scheduleNext(stepOrBackOff());
         }
     }
 
@@ -100,8 +100,8 @@ public final class WorkerRunner {
         return !stopping;
     }
 
-    private NextStep stepOrPause() {
-        long since = outageTracker.over();
+    private NextStep stepOrBackOff() {
+        long since = outageTracker.endedOutages();
         try {
             NextStep nextStep = worker.step();
             if (!nextStep.idle()) {
@@ -121,7 +121,7 @@ public final class WorkerRunner {
     }
 
     /** Returns whether to run another step on this thread. */
-    private synchronized boolean settle(NextStep nextStep) {
+    private synchronized boolean scheduleNext(NextStep nextStep) {
         if (stopping) {
             end();
             return false;

@@ -10,31 +10,32 @@ import org.jspecify.annotations.Nullable;
 /**
  * Selects a child's events: applies the declarative filter first, then the registered function.
  *
- * @param words the declarative filter, if any
+ * @param declarative the declarative filter, if any
  * @param function the filter function, if any
  */
-public record ChildFilter(@Nullable Filter words, @Nullable Predicate<Event> function) implements Predicate<Event> {
+public record ChildFilter(
+        @Nullable Filter declarative, @Nullable Predicate<Event> function) implements Predicate<Event> {
 
     /** Accepts every event. */
     public static final ChildFilter ALL = new ChildFilter(null, null);
 
     @Override
     public boolean test(Event event) {
-        return passesWords(event) && (function == null || function.test(event));
+        return passesDeclarative(event) && (function == null || function.test(event));
     }
 
     /** Tests an event, limiting the function to the handler timeout. */
     public boolean test(Event event, CallWatchdog callWatchdog) {
-        return passesWords(event) && (function == null || callWatchdog.test(function, event));
+        return passesDeclarative(event) && (function == null || callWatchdog.test(function, event));
     }
 
     /** Tests only the declarative filter, which runs no user code and needs no timeout. */
-    public boolean passesWords(Event event) {
-        return words == null || words.passes(event);
+    public boolean passesDeclarative(Event event) {
+        return declarative == null || declarative.passes(event);
     }
 
     /** Returns whether there is no filter, so that every event passes. */
-    public boolean isAll() {
-        return words == null && function == null;
+    public boolean acceptsAll() {
+        return declarative == null && function == null;
     }
 }

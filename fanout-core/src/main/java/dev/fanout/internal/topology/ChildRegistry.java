@@ -36,7 +36,7 @@ public final class ChildRegistry<T> {
     /**
      * Returns whether this process declares the child on its current stream, and so reports its lag wherever it runs.
      */
-    public boolean sees(Place place) {
+    public boolean declares(Place place) {
         return find(place.child())
                 .filter(spec -> place.stream().equals(spec.stream()))
                 .isPresent();

@@ -40,7 +40,7 @@ public final class Declarations {
      * MUST compare the same fields as opening the store does: otherwise the wrong kind of child would advance the
      * cursor, and events would be missed.
      */
-    public static boolean fits(ChildSpec<?> child, Layout.Attachment attachment, Layout layout) {
+    public static boolean matches(ChildSpec<?> child, Layout.Attachment attachment, Layout layout) {
         OptionalInt target = attachment.target();
         return attachment.kind().equals(String.valueOf(child.kind()))
                 && nameOf(attachment.stream(), layout).equals(child.stream())
@@ -53,12 +53,12 @@ public final class Declarations {
 
     /** Returns JSON: the declarative filter, the function's name, or an array of both. */
     private static @Nullable String filter(ChildSpec<?> child) {
-        Filter words = child.filter();
+        Filter declarative = child.filter();
         String function = child.filterFunction() == null ? null : "\"" + child.filterFunction() + "\"";
-        if (words == null || function == null) {
-            return words == null ? function : words.json();
+        if (declarative == null || function == null) {
+            return declarative == null ? function : declarative.json();
         }
-        return "[" + words.json() + ", " + function + "]";
+        return "[" + declarative.json() + ", " + function + "]";
     }
 
     /** Generates the identity of an attachment: 8 random bytes, in hex. */

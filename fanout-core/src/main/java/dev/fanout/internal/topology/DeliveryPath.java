@@ -36,7 +36,8 @@ public record DeliveryPath(String root, List<Link> links) {
         String stream = String.valueOf(child.stream());
         int longest = childRegistry.all().size() + layout.attachments().size();
         while (links.size() <= longest) {
-            if (declared.isPresent() && (stored.isEmpty() || Declarations.fits(declared.get(), stored.get(), layout))) {
+            if (declared.isPresent()
+                    && (stored.isEmpty() || Declarations.matches(declared.get(), stored.get(), layout))) {
                 links.add(new Link(declared.get().name(), engineConfig.childFilter(declared.get()), true));
                 stream = String.valueOf(declared.get().stream());
             } else if (stored.isPresent()) {
@@ -61,7 +62,7 @@ public record DeliveryPath(String root, List<Link> links) {
     /**
      * Resolves the path and requires all its filters: without them, this process cannot determine the child's events.
      */
-    public static <T> DeliveryPath whole(
+    public static <T> DeliveryPath requireComplete(
             ChildSpec<T> child, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry, Layout layout) {
         DeliveryPath deliveryPath = to(child, engineConfig, childRegistry, layout);
         List<String> unknown = deliveryPath.unknown();
@@ -86,7 +87,7 @@ public record DeliveryPath(String root, List<Link> links) {
     /** Returns the filters from the root down, so that no filter sees an event that an upstream filter rejects. */
     public List<ChildFilter> filters() {
         List<ChildFilter> filters = new ArrayList<>();
-        links.stream().map(Link::childFilter).filter(one -> !one.isAll()).forEach(one -> filters.add(0, one));
+        links.stream().map(Link::childFilter).filter(one -> !one.acceptsAll()).forEach(one -> filters.add(0, one));
         return filters;
     }
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public abstract sealed class ProjectionGeneration<P> {
 
     private static final SafeLogger LOG = SafeLogger.of(ProjectionGeneration.class);
-    private static final Outcome.Retry LATER = new Outcome.Retry(Duration.ofSeconds(1));
+    private static final Outcome.Retry RETRY_OPEN = new Outcome.Retry(Duration.ofSeconds(1));
 
     private final Generations<?> store;
     final int generation;
@@ -48,9 +48,9 @@ public abstract sealed class ProjectionGeneration<P> {
         }
         ChildSpec<T> same = ChildSpec.<T>named(child.name()).of(String.valueOf(child.stream()));
         same = switch (Objects.requireNonNull(child.kind())) {
-            case TRANSACTIONAL -> same.transactional(new Tables<>(store, generation));
-            case SELF_GATED -> same.selfGated(new Foreign(store, generation));
-            default -> same.projection(new Foreign(store, generation));
+            case TRANSACTIONAL -> same.transactional(new Transactional<>(store, generation));
+            case SELF_GATED -> same.selfGated(new External(store, generation));
+            default -> same.projection(new External(store, generation));
         };
         same = same.concurrency(child.concurrency());
         return child.isLatestOnly() ? same.latestOnly() : same;
@@ -61,8 +61,8 @@ public abstract sealed class ProjectionGeneration<P> {
      * opening needs a connection, and the deliveries waiting for it could hold the whole pool.
      */
     public static void openTables(ChildSpec<?> child) throws Exception {
-        if (child.transactional() instanceof Tables<?> tables) {
-            tables.opened();
+        if (child.transactional() instanceof Transactional<?> transactional) {
+            transactional.opened();
         }
     }
 
@@ -103,14 +103,14 @@ public abstract sealed class ProjectionGeneration<P> {
      * Parks an unknown, possibly obsolete, event while this generation is not serving, so that it cannot stop the
      * child.
      */
-    synchronized Outcome said(Outcome outcome) {
+    synchronized Outcome parkIfUnknown(Outcome outcome) {
         return outcome instanceof Outcome.Unknown unknown && !serves ? Outcome.park(unknown.why()) : outcome;
     }
 
     /** A generation in an external store, opened by the first call that needs it. */
-    private static final class Foreign extends ProjectionGeneration<Projection> implements Projection {
+    private static final class External extends ProjectionGeneration<Projection> implements Projection {
 
-        Foreign(Generations<?> store, int generation) {
+        External(Generations<?> store, int generation) {
             super(store, generation);
         }
 
@@ -121,12 +121,14 @@ public abstract sealed class ProjectionGeneration<P> {
 
         @Override
         public Outcome apply(Event event) throws Exception {
-            return isOpen() ? said(opened().apply(event)) : LATER;
+            return isOpen() ? parkIfUnknown(opened().apply(event)) : RETRY_OPEN;
         }
 
         @Override
         public List<Outcome> apply(List<Event> slab) throws Exception {
-            return isOpen() ? opened().apply(slab).stream().map(this::said).toList() : List.of(LATER);
+            return isOpen()
+                    ? opened().apply(slab).stream().map(this::parkIfUnknown).toList()
+                    : List.of(RETRY_OPEN);
         }
 
         /** A failure to open is not an event's fault, so it must not park any. */
@@ -135,7 +137,7 @@ public abstract sealed class ProjectionGeneration<P> {
                 opened();
                 return true;
             } catch (Exception failure) {
-                LOG.warn("copy={} can't be opened; retrying in {}", generation, LATER.after(), failure);
+                LOG.warn("copy={} can't be opened; retrying in {}", generation, RETRY_OPEN.after(), failure);
                 return false;
             }
         }
@@ -147,10 +149,10 @@ public abstract sealed class ProjectionGeneration<P> {
     }
 
     /** A generation in the store's own database. */
-    private static final class Tables<T> extends ProjectionGeneration<TransactionalProjection<T>>
+    private static final class Transactional<T> extends ProjectionGeneration<TransactionalProjection<T>>
             implements TransactionalProjection<T> {
 
-        Tables(Generations<?> store, int generation) {
+        Transactional(Generations<?> store, int generation) {
             super(store, generation);
         }
 
@@ -162,12 +164,12 @@ public abstract sealed class ProjectionGeneration<P> {
 
         @Override
         public Outcome apply(Event event, T tx) throws Exception {
-            return said(opened().apply(event, tx));
+            return parkIfUnknown(opened().apply(event, tx));
         }
 
         @Override
         public List<Outcome> apply(List<Event> slab, T tx) throws Exception {
-            return opened().apply(slab, tx).stream().map(this::said).toList();
+            return opened().apply(slab, tx).stream().map(this::parkIfUnknown).toList();
         }
 
         @Override

@@ -43,14 +43,14 @@ public final class StreamTreeValidator {
         Set<String> path = new LinkedHashSet<>();
         for (String at = stream; parents.containsKey(at); at = Objects.requireNonNull(parents.get(at).stream())) {
             if (!path.add(at)) {
-                throw new StartRefusedException("streams form a cycle: " + written(path, at)
+                throw new StartRefusedException("streams form a cycle: " + formatCycle(path, at)
                         + "; a record would circulate forever: streams must form a tree");
             }
         }
     }
 
     /** Formats only the cycle, from parent to child. */
-    private static String written(Set<String> upwards, String again) {
+    private static String formatCycle(Set<String> upwards, String again) {
         List<String> path = new ArrayList<>(upwards);
         path = new ArrayList<>(path.subList(path.indexOf(again), path.size()));
         path.add(again);

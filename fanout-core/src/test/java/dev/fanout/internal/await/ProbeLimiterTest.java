@@ -17,7 +17,7 @@ class ProbeLimiterTest {
     private final List<Integer> asked = new ArrayList<>();
 
     private CompletableFuture<Integer> ask(int question) {
-        return probeLimiter.ask(() -> {
+        return probeLimiter.execute(() -> {
             asked.add(question);
             return question;
         });
@@ -28,7 +28,7 @@ class ProbeLimiterTest {
     void whoever_asks_takes_no_thread_of_his_own_once_many_do() {
         List<CompletableFuture<Integer>> answers =
                 IntStream.range(0, 1_000).mapToObj(this::ask).toList();
-        assertThat(platform.waiting()).isEqualTo(ProbeLimiter.AT_ONCE);
+        assertThat(platform.waiting()).isEqualTo(ProbeLimiter.MAX_CONCURRENT);
         platform.settle();
         assertThat(answers).allMatch(CompletableFuture::isDone);
         assertThat(answers.get(999)).isCompletedWithValue(999);
@@ -51,7 +51,7 @@ class ProbeLimiterTest {
     @Test
     void after_the_end_everybody_is_refused_at_once() {
         platform.refuse();
-        for (int i = 0; i < 2 * ProbeLimiter.AT_ONCE; i++) {
+        for (int i = 0; i < 2 * ProbeLimiter.MAX_CONCURRENT; i++) {
             assertThat(ask(i)).isCompletedExceptionally();
         }
     }

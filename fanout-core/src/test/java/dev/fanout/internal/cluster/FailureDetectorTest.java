@@ -62,7 +62,7 @@ class FailureDetectorTest {
     @Test
     void a_clock_that_is_negative_or_wraps_changes_nothing() {
         long start = Long.MAX_VALUE - SECOND;
-        failureDetector.saw(List.of(node(1, 5)), start);
+        failureDetector.update(List.of(node(1, 5)), start);
 
         assertThat(failureDetector.isAlive(1, start + 9 * SECOND)).isTrue();
         assertThat(failureDetector.isAlive(1, start + 10 * SECOND)).isFalse();
@@ -78,7 +78,7 @@ class FailureDetectorTest {
     }
 
     private void saw(long second, Node... nodes) {
-        failureDetector.saw(List.of(nodes), second * SECOND);
+        failureDetector.update(List.of(nodes), second * SECOND);
     }
 
     private static Node node(long no, long heartbeat) {

@@ -105,7 +105,7 @@ final class ListedNode implements Reconciler.Jobs, FanoutListener {
     }
 
     @Override
-    public void saw(Survey survey, List<Leases.Node> alive) {}
+    public void onSurvey(Survey survey, List<Leases.Node> alive) {}
 
     @Override
     public void sweep() {

@@ -202,7 +202,7 @@ class ReconcilerTest {
         ListedNode a = lanes("a");
         a.start();
         platform.pass(Duration.ofSeconds(3));
-        a.outageTracker.failed("lane/0", a.outageTracker.over(), new StoreUnavailableException("down", null));
+        a.outageTracker.failed("lane/0", a.outageTracker.endedOutages(), new StoreUnavailableException("down", null));
         assertThat(logOfLosingAll(a)).isEmpty();
     }
 

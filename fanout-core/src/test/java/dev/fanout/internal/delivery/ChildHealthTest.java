@@ -11,9 +11,9 @@ class ChildHealthTest {
 
     @Test
     void a_call_speaks_against_the_events_that_had_failed_before_it_began_whatever_fails_meanwhile() {
-        long earlier = childHealth.alarm();
-        long begun = childHealth.alarms();
-        long meanwhile = childHealth.alarm();
+        long earlier = childHealth.nextFailureSequence();
+        long begun = childHealth.failureSequence();
+        long meanwhile = childHealth.nextFailureSequence();
         childHealth.succeeded(begun);
 
         assertThat(childHealth.isAtFault(earlier)).isTrue();

@@ -42,7 +42,7 @@ class DeliveryResultTest {
     @Test
     void an_exception_whose_text_fails_itself_is_told_by_its_class() {
         Outcome refusal = Outcome.failed(new Unspeakable());
-        assertThat(DeliveryResult.why(refusal)).isEqualTo(Unspeakable.class.getName());
+        assertThat(DeliveryResult.describe(refusal)).isEqualTo(Unspeakable.class.getName());
     }
 
     @Test
@@ -51,16 +51,17 @@ class DeliveryResultTest {
         Exception two = new Exception("two", one);
         one.initCause(two);
 
-        assertThat(DeliveryResult.isHopeless(Outcome.failed(one))).isFalse();
-        assertThat(DeliveryResult.isHopeless(Outcome.failed(new Exception(new CodecException("odd", one)))))
+        assertThat(DeliveryResult.isPermanent(Outcome.failed(one))).isFalse();
+        assertThat(DeliveryResult.isPermanent(Outcome.failed(new Exception(new CodecException("odd", one)))))
                 .isTrue();
-        assertThat(DeliveryResult.why(Outcome.failed(one))).isEqualTo("java.lang.Exception: one");
+        assertThat(DeliveryResult.describe(Outcome.failed(one))).isEqualTo("java.lang.Exception: one");
     }
 
     @Test
     void causes_that_never_end_or_fail_themselves_are_no_unreadable_payload() {
-        assertThat(DeliveryResult.isHopeless(Outcome.failed(new Endless()))).isFalse();
-        assertThat(DeliveryResult.isHopeless(Outcome.failed(new Unspeakable()))).isFalse();
+        assertThat(DeliveryResult.isPermanent(Outcome.failed(new Endless()))).isFalse();
+        assertThat(DeliveryResult.isPermanent(Outcome.failed(new Unspeakable())))
+                .isFalse();
     }
 
     private static final class Endless extends RuntimeException {

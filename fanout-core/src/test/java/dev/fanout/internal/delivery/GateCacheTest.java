@@ -73,16 +73,16 @@ class GateCacheTest {
         LongStream.range(0, CAPACITY).forEach(entity -> full.put(entity, 1L));
         gates.applied(full);
 
-        gates.rest(1);
+        gates.trim(1);
         assertThat(gates.known(full.keySet())).hasSize(CAPACITY);
-        gates.rest(Integer.MAX_VALUE);
+        gates.trim(Integer.MAX_VALUE);
         assertThat(gates.known(full.keySet())).hasSize(64).containsKey(CAPACITY - 1L);
     }
 
     @Test
     void an_entity_that_was_parked_or_is_no_longer_is_read_again() {
         gates.applied(Map.of(1L, 5L));
-        gates.changed(List.of(1L));
+        gates.evict(List.of(1L));
 
         Map<Long, Gate> known = gates.of(List.of(1L), unknown -> Map.of(1L, new Gate(5, true)));
         assertThat(known).isEqualTo(Map.of(1L, new Gate(5, true)));

@@ -123,19 +123,19 @@ class ProjectionInvokerTest {
 
     @Test
     void a_filter_has_as_long_for_each_event_as_a_projection_for_a_call() {
-        FilterRunner.Sifted sifted = sift(event -> {
+        FilterRunner.FilterResult filterResult = sift(event -> {
             platform.pass(TIMEOUT.minusNanos(1));
             return nth(event) != 2;
         });
 
-        assertThat(sifted.failures()).isEmpty();
-        assertThat(sifted.examined()).hasSize(4);
+        assertThat(filterResult.failures()).isEmpty();
+        assertThat(filterResult.examined()).hasSize(4);
         assertThat(settled).isEqualTo(Map.of(2L, Disposition.FILTERED));
     }
 
     @Test
     void a_filter_that_hangs_has_failed_for_its_event_and_those_behind_it_are_left_to_the_next_slab() {
-        FilterRunner.Sifted sifted = sift(event -> {
+        FilterRunner.FilterResult filterResult = sift(event -> {
             if (nth(event) == 1) {
                 platform.pass(TIMEOUT);
                 return !Thread.interrupted();
@@ -144,8 +144,8 @@ class ProjectionInvokerTest {
         });
 
         assertThat(settled).as("what is said after the interrupt is no answer").isEmpty();
-        assertThat(sifted.examined()).isEqualTo(records.subList(0, 2));
-        assertThat(sifted.failures()).singleElement().satisfies(failed -> {
+        assertThat(filterResult.examined()).isEqualTo(records.subList(0, 2));
+        assertThat(filterResult.failures()).singleElement().satisfies(failed -> {
             assertThat(failed.record()).isEqualTo(records.get(1));
             assertThat(((Outcome.Failed) failed.refusal()).cause()).isInstanceOf(HandlerTimeoutException.class);
         });
@@ -165,7 +165,7 @@ class ProjectionInvokerTest {
 
     @Test
     void whatever_a_filter_throws_it_has_failed_for_that_event_alone() {
-        FilterRunner.Sifted sifted = sift(event -> {
+        FilterRunner.FilterResult filterResult = sift(event -> {
             if (nth(event) == 0) {
                 throw new StackOverflowError("of user code");
             }
@@ -176,14 +176,16 @@ class ProjectionInvokerTest {
             return false;
         });
 
-        assertThat(sifted.examined()).hasSize(4);
-        assertThat(sifted.failures()).extracting(FilterRunner.Failed::index).containsExactly(0, 2);
+        assertThat(filterResult.examined()).hasSize(4);
+        assertThat(filterResult.failures())
+                .extracting(FilterRunner.FilterFailure::index)
+                .containsExactly(0, 2);
         assertThat(settled).containsOnlyKeys(1L, 3L);
     }
 
-    private FilterRunner.Sifted sift(Predicate<Event> function) {
+    private FilterRunner.FilterResult sift(Predicate<Event> function) {
         return new FilterRunner(new ChildFilter(null, function), () -> ChildFilter.ALL, projectionInvoker, false)
-                .sift(records, settled, Set.of());
+                .filter(records, settled, Set.of());
     }
 
     private List<Event> events() {

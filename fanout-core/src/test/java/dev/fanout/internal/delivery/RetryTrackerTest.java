@@ -38,7 +38,7 @@ class RetryTrackerTest {
         retryTracker.failed(record(9, 7, 1), Outcome.failed(new IOException("down")), 0);
         retryTracker.failed(record(0, 8, 1), Outcome.failed(new IOException("down")), now);
 
-        assertThat(retryTracker.next(now).orElseThrow()).isPositive();
+        assertThat(retryTracker.nextRetryIn(now).orElseThrow()).isPositive();
     }
 
     private WeakReference<LogRecord> failed(LogRecord record) {

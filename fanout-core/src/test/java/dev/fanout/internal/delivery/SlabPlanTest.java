@@ -64,7 +64,7 @@ class SlabPlanTest {
         SlabPlan plan = plan(List.of(record(0, 1, 1), record(1, 1, 2)), Map.of(1L, new Gate(2, false)));
 
         assertThat(plan.due()).isEmpty();
-        assertThat(plan.hasNews(0)).isTrue();
+        assertThat(plan.needsCheckpoint(0)).isTrue();
         assertThat(plan.to()).isEqualTo(2);
         assertThat(plan.counts(0)).isEqualTo(new Counts(0, 2, 0, 0, 0, 0, 0));
         assertThat(plan.gates()).isEmpty();
@@ -121,7 +121,7 @@ class SlabPlanTest {
         assertThat(plan.to()).isEqualTo(6);
         assertThat(plan.counts(6)).isEqualTo(Counts.NONE);
         assertThat(plan.gates()).isEmpty();
-        assertThat(plan.hasNews(6)).isFalse();
+        assertThat(plan.needsCheckpoint(6)).isFalse();
     }
 
     @Test
@@ -159,7 +159,7 @@ class SlabPlanTest {
         SlabPlan plan = plan(List.of(record(0, 1, 2), record(1, 1, 3), record(2, 2, 1)), Map.of(1L, new Gate(1, true)));
         plan.settle(plan.due(), applied(1));
 
-        assertThat(plan.aside()).containsExactly(new Aside(1, 2, 0, false), new Aside(1, 3, 1, false));
+        assertThat(plan.newlyParked()).containsExactly(new Aside(1, 2, 0, false), new Aside(1, 3, 1, false));
         assertThat(plan.to()).isEqualTo(3);
         assertThat(plan.counts(0)).isEqualTo(new Counts(1, 0, 0, 0, 2, 0, 0));
         assertThat(plan.gates()).isEqualTo(Map.of(2L, 1L));
@@ -171,10 +171,10 @@ class SlabPlanTest {
         plan.settle(plan.due().subList(1, 2), applied(1));
         plan.park(1);
 
-        assertThat(plan.aside()).containsExactly(new Aside(1, 1, 0, false), new Aside(1, 2, 2, false));
+        assertThat(plan.newlyParked()).containsExactly(new Aside(1, 1, 0, false), new Aside(1, 2, 2, false));
         assertThat(plan.counts(0)).isEqualTo(new Counts(1, 0, 0, 0, 2, 0, 0));
-        plan.wrote();
-        assertThat(plan.aside()).isEmpty();
+        plan.markCheckpointed();
+        assertThat(plan.newlyParked()).isEmpty();
         assertThat(plan.gates()).isEmpty();
         assertThat(plan.acknowledged()).isEmpty();
     }

@@ -24,7 +24,7 @@ class LagTrendTest {
     private List<State> changes(int seconds, LongUnaryOperator events, LongUnaryOperator late) {
         List<State> changes = new ArrayList<>();
         for (int at = 0; at < seconds; at += EVERY, second += EVERY) {
-            State state = lagTrend.judge(
+            State state = lagTrend.classify(
                     second * 1_000_000_000, events.applyAsLong(at), Duration.ofSeconds(late.applyAsLong(at)));
             if (changes.isEmpty() || changes.get(changes.size() - 1) != state) {
                 changes.add(state);
@@ -88,7 +88,7 @@ class LagTrendTest {
     @Test
     void who_asks_often_hears_the_same() {
         for (int i = 0; i < 2_000; i++) {
-            lagTrend.judge(second * 1_000_000_000 + i * 20_000_000L, 7, LATE);
+            lagTrend.classify(second * 1_000_000_000 + i * 20_000_000L, 7, LATE);
         }
         second += 40;
         assertThat(deep(20, at -> 7)).containsExactly(State.BURST);

@@ -283,7 +283,7 @@ class LogCacheTest {
     @Test
     void what_was_read_since_there_was_reason_to_forget_is_kept() {
         publish(0, 5);
-        long asOf = logCache.clearings();
+        long asOf = logCache.clearCount();
         logCache.clearOnce(asOf);
         assertThat(positions(0, 5)).isEmpty();
 

@@ -57,7 +57,7 @@ class RetryLookaheadTest {
     }
 
     private List<Long> others(int slab, Set<Long> held, Set<Long> waiting, Map<Long, Disposition> settled, int most) {
-        return retryLookahead.others(store.log.records.subList(0, slab), held, waiting, settled, most).stream()
+        return retryLookahead.scan(store.log.records.subList(0, slab), held, waiting, settled, most).stream()
                 .map(LogRecord::position)
                 .toList();
     }

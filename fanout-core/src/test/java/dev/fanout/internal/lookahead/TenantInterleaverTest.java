@@ -26,13 +26,13 @@ class TenantInterleaverTest {
     @Test
     void a_slab_of_one_tenant_is_handed_over_as_it_is() {
         List<Due> due = slab("a".repeat(500));
-        assertThat(TenantInterleaver.shares(due)).containsExactly(due);
-        assertThat(TenantInterleaver.shares(List.of())).containsExactly(List.of());
+        assertThat(TenantInterleaver.chunks(due)).containsExactly(due);
+        assertThat(TenantInterleaver.chunks(List.of())).containsExactly(List.of());
     }
 
     @Test
     void tenants_take_turns_and_each_keeps_its_order() {
-        assertThat(TenantInterleaver.shares(slab("aaaabbc")))
+        assertThat(TenantInterleaver.chunks(slab("aaaabbc")))
                 .hasSize(1)
                 .allSatisfy(
                         share -> assertThat(named(share)).containsExactly("a0", "b4", "c6", "a1", "b5", "a2", "a3"));
@@ -40,7 +40,7 @@ class TenantInterleaverTest {
 
     @Test
     void what_a_tenant_has_beyond_all_others_is_handed_over_by_itself() {
-        List<List<Due>> shares = TenantInterleaver.shares(slab("a".repeat(1_000) + "bbb"));
+        List<List<Due>> shares = TenantInterleaver.chunks(slab("a".repeat(1_000) + "bbb"));
         assertThat(shares).hasSize(2);
         assertThat(named(shares.get(0))).containsExactly("a0", "b1000", "a1", "b1001", "a2", "b1002");
         assertThat(shares.get(1)).hasSize(997);
@@ -75,7 +75,7 @@ class TenantInterleaverTest {
         for (int seed = 0; seed < 200; seed++) {
             List<Due> due = slab(mixed(new Random(seed)) + "z".repeat(3_000));
             long others = due.stream().filter(one -> !tenant(one).equals("z")).count();
-            assertThat(TenantInterleaver.shares(due).get(0).size()).isLessThanOrEqualTo((int) (2 * others));
+            assertThat(TenantInterleaver.chunks(due).get(0).size()).isLessThanOrEqualTo((int) (2 * others));
         }
     }
 
@@ -91,7 +91,7 @@ class TenantInterleaverTest {
     /** After how many events each has been delivered, itself included. */
     private static Map<Integer, Integer> places(List<Due> due) {
         Map<Integer, Integer> places = new HashMap<>();
-        TenantInterleaver.shares(due)
+        TenantInterleaver.chunks(due)
                 .forEach(share -> share.forEach(one -> places.put(one.index(), places.size() + 1)));
         return places;
     }

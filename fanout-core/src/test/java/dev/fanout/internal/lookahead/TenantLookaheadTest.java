@@ -67,7 +67,7 @@ class TenantLookaheadTest {
     }
 
     private List<Long> behind(long cursor, long end, Map<Long, Disposition> settled) {
-        return tenantLookahead.behind(cursor, end, settled).stream()
+        return tenantLookahead.beyondBatch(cursor, end, settled).stream()
                 .map(LogRecord::position)
                 .toList();
     }
@@ -98,11 +98,11 @@ class TenantLookaheadTest {
             behind(0, 4, Map.of());
         }
         assertThat(behind(0, 4, Map.of())).containsExactly(200L, 202L);
-        assertThat(tenantLookahead.crowd()).containsExactly("n");
+        assertThat(tenantLookahead.noisyTenants()).containsExactly("n");
 
         add("nq");
         assertThat(behind(0, 4, Map.of(200L, Disposition.APPLIED))).containsExactly(202L, 204L);
         assertThat(behind(203, 205, Map.of())).isEmpty();
-        assertThat(tenantLookahead.crowd()).isEmpty();
+        assertThat(tenantLookahead.noisyTenants()).isEmpty();
     }
 }

@@ -85,11 +85,11 @@ class FrontierTrackerTest {
     void a_rolled_back_id_is_given_up_by_the_first_look_that_shows_its_transaction_ended() {
         FrontierTracker tracker = new FrontierTracker(Frontier.START);
 
-        tracker.saw(look(5, 9, 1, 3), false);
+        tracker.update(look(5, 9, 1, 3), false);
         assertThat(tracker.frontier()).isEqualTo(new Frontier(3, List.of(new Range(2, 2))));
-        tracker.saw(look(8, 0), false);
+        tracker.update(look(8, 0), false);
         assertThat(tracker.frontier().missing()).containsExactly(new Range(2, 2));
-        tracker.saw(look(9, 0), false);
+        tracker.update(look(9, 0), false);
         assertThat(tracker.frontier()).isEqualTo(new Frontier(3, List.of()));
     }
 
@@ -98,11 +98,11 @@ class FrontierTrackerTest {
         FrontierTracker tracker =
                 new FrontierTracker(new Frontier(10_000, List.of(new Range(1, 2), new Range(5, 9_000))));
 
-        tracker.saw(look(50, 60, LongStream.range(5, 105).toArray()), true);
+        tracker.update(look(50, 60, LongStream.range(5, 105).toArray()), true);
         assertThat(tracker.frontier().missing()).containsExactly(new Range(1, 2), new Range(105, 9_000));
-        tracker.saw(look(70, 80, LongStream.range(105, 205).toArray()), true);
+        tracker.update(look(70, 80, LongStream.range(105, 205).toArray()), true);
         assertThat(tracker.frontier().missing()).containsExactly(new Range(205, 9_000));
-        tracker.saw(look(90, 95, LongStream.range(205, 210).toArray()), false);
+        tracker.update(look(90, 95, LongStream.range(205, 210).toArray()), false);
         assertThat(tracker.frontier().missing()).isEmpty();
     }
 
@@ -110,11 +110,11 @@ class FrontierTrackerTest {
     void a_stored_range_waits_for_the_transactions_of_the_first_publication_after_the_load() {
         FrontierTracker tracker = new FrontierTracker(new Frontier(7, List.of(new Range(4, 5))));
 
-        tracker.saw(look(1_000, 0), false);
+        tracker.update(look(1_000, 0), false);
         assertThat(tracker.frontier().missing()).containsExactly(new Range(4, 5));
-        tracker.saw(look(1_000, 1_001, 8), false);
+        tracker.update(look(1_000, 1_001, 8), false);
         assertThat(tracker.frontier().missing()).containsExactly(new Range(4, 5));
-        tracker.saw(look(1_001, 0), false);
+        tracker.update(look(1_001, 0), false);
         assertThat(tracker.frontier()).isEqualTo(new Frontier(8, List.of()));
     }
 
@@ -122,7 +122,7 @@ class FrontierTrackerTest {
     void the_backstop_may_find_rows_outside_of_every_range() {
         FrontierTracker tracker = new FrontierTracker(new Frontier(20, List.of(new Range(10, 12))));
 
-        tracker.saw(look(1, 2, 3, 11, 15, 22), false);
+        tracker.update(look(1, 2, 3, 11, 15, 22), false);
 
         assertThat(tracker.frontier())
                 .isEqualTo(new Frontier(22, List.of(new Range(10, 10), new Range(12, 12), new Range(21, 21))));
@@ -132,7 +132,8 @@ class FrontierTrackerTest {
     void too_many_ranges_are_merged_and_none_is_forgotten() {
         FrontierTracker tracker = new FrontierTracker(Frontier.START);
 
-        tracker.saw(look(1, 2, LongStream.rangeClosed(1, 5_000).map(i -> 2 * i).toArray()), false);
+        tracker.update(
+                look(1, 2, LongStream.rangeClosed(1, 5_000).map(i -> 2 * i).toArray()), false);
 
         List<Range> missing = tracker.frontier().missing();
         assertThat(missing).hasSizeLessThanOrEqualTo(FrontierTracker.MAX_RANGES);

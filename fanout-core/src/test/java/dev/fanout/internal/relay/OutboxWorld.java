@@ -178,7 +178,7 @@ final class OutboxWorld implements Interleavings.World {
         if (!placed.isEmpty()) {
             stored = frontier;
         }
-        tracker.saw(new Publication(placed, running, placed.isEmpty() ? 0 : next()), full);
+        tracker.update(new Publication(placed, running, placed.isEmpty() ? 0 : next()), full);
         earlier = null;
     }
 

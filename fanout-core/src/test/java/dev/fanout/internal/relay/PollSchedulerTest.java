@@ -55,23 +55,23 @@ class PollSchedulerTest {
     @Test
     void a_transaction_that_saw_it_awake_and_runs_on_keeps_it_drowsy() {
         lane.free = true;
-        relay.afterNone(NOTHING_RUNS, LATE, false);
+        relay.afterEmptyPoll(NOTHING_RUNS, LATE, false);
         assertThat(relay.state()).isEqualTo(PollScheduler.State.DROWSY);
 
-        relay.afterNone(new Publication(List.of(), Lane.HORIZON - 1, 0), LATE, false);
+        relay.afterEmptyPoll(new Publication(List.of(), Lane.HORIZON - 1, 0), LATE, false);
         assertThat(relay.state()).isEqualTo(PollScheduler.State.DROWSY);
-        relay.afterNone(new Publication(List.of(), Lane.HORIZON, 0), LATE, false);
+        relay.afterEmptyPoll(new Publication(List.of(), Lane.HORIZON, 0), LATE, false);
         assertThat(relay.state()).isEqualTo(PollScheduler.State.ASLEEP);
     }
 
     @Test
     void it_never_sleeps_without_having_held_the_lane() {
         for (int look = 0; look < 100; look++) {
-            relay.afterNone(NOTHING_RUNS, LATE, false);
+            relay.afterEmptyPoll(NOTHING_RUNS, LATE, false);
         }
 
         assertThat(relay.state()).isEqualTo(PollScheduler.State.AWAKE);
-        assertThat(relay.afterNone(NOTHING_RUNS, LATE, false))
+        assertThat(relay.afterEmptyPoll(NOTHING_RUNS, LATE, false))
                 .isEqualTo(NextStep.after(Settings.defaults().pollInterval()));
     }
 
@@ -117,19 +117,19 @@ class PollSchedulerTest {
     @Test
     void while_a_local_commit_is_expected_it_looks_every_half_millisecond_in_every_state() {
         lane.free = true;
-        assertThat(relay.afterNone(NOTHING_RUNS, 0, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
-        relay.afterNone(NOTHING_RUNS, LATE, false);
+        assertThat(relay.afterEmptyPoll(NOTHING_RUNS, 0, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
+        relay.afterEmptyPoll(NOTHING_RUNS, LATE, false);
         Publication oneRuns = new Publication(List.of(), 1, 0);
-        assertThat(relay.afterNone(oneRuns, LATE, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
-        assertThat(relay.afterNone(NOTHING_RUNS, LATE, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
+        assertThat(relay.afterEmptyPoll(oneRuns, LATE, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
+        assertThat(relay.afterEmptyPoll(NOTHING_RUNS, LATE, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
         assertThat(relay.state()).isEqualTo(PollScheduler.State.ASLEEP);
-        assertThat(relay.afterNone(NOTHING_RUNS, LATE, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
+        assertThat(relay.afterEmptyPoll(NOTHING_RUNS, LATE, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
     }
 
     private void fallAsleep() {
         lane.free = true;
         while (relay.state() != PollScheduler.State.ASLEEP) {
-            relay.afterNone(NOTHING_RUNS, LATE, false);
+            relay.afterEmptyPoll(NOTHING_RUNS, LATE, false);
         }
     }
 

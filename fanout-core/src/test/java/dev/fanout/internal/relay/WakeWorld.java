@@ -156,7 +156,7 @@ final class WakeWorld implements Interleavings.World, Wakes {
             pollScheduler.afterRows(rows, false, now);
             lastRows = now;
         } else {
-            pollScheduler.afterNone(look, now, false);
+            pollScheduler.afterEmptyPoll(look, now, false);
         }
         signal &= broken != Broken.SIGNAL_FORGOTTEN;
         look = null;

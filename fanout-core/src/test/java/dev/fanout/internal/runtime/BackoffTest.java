@@ -13,7 +13,7 @@ class BackoffTest {
         Backoff backoff = new Backoff(new TestPlatform(), Duration.ofSeconds(1), Duration.ofSeconds(60));
         for (int failures = 1; failures < 100; failures++) {
             long full = failures > 6 ? 60 : 1L << (failures - 1);
-            assertThat(backoff.pause(failures))
+            assertThat(backoff.delay(failures))
                     .isGreaterThan(Duration.ofSeconds(full).dividedBy(2).minusNanos(1))
                     .isLessThanOrEqualTo(Duration.ofSeconds(full));
         }
@@ -23,15 +23,15 @@ class BackoffTest {
     void pauses_of_two_nodes_differ() {
         TestPlatform random = new TestPlatform();
 
-        assertThat(new Backoff(random, Duration.ofSeconds(1), Duration.ofSeconds(60)).pause(1))
-                .isNotEqualTo(new Backoff(random, Duration.ofSeconds(1), Duration.ofSeconds(60)).pause(1));
+        assertThat(new Backoff(random, Duration.ofSeconds(1), Duration.ofSeconds(60)).delay(1))
+                .isNotEqualTo(new Backoff(random, Duration.ofSeconds(1), Duration.ofSeconds(60)).delay(1));
     }
 
     @Test
     void a_first_pause_of_days_does_not_overflow() {
         Backoff backoff = new Backoff(new TestPlatform(), Duration.ofDays(2), Duration.ofDays(365));
 
-        assertThat(backoff.pause(1_000)).isBetween(Duration.ofDays(182), Duration.ofDays(365));
+        assertThat(backoff.delay(1_000)).isBetween(Duration.ofDays(182), Duration.ofDays(365));
     }
 
     @Test

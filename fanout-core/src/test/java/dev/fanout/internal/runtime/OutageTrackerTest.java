@@ -33,8 +33,8 @@ class OutageTrackerTest {
     @Test
     void an_outage_is_told_once_however_many_workers_meet_it_however_often() {
         for (int attempt = 0; attempt < 5; attempt++) {
-            outageTracker.failed("lane/0", outageTracker.over(), down());
-            outageTracker.failed("child/a/0", outageTracker.over(), down());
+            outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
+            outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
         }
         outageTracker.succeeded("lane/0");
         outageTracker.succeeded("child/a/0");
@@ -44,7 +44,7 @@ class OutageTrackerTest {
 
     @Test
     void a_step_that_outlasts_an_outage_and_fails_for_it_begins_no_other() {
-        long before = outageTracker.over();
+        long before = outageTracker.endedOutages();
         outageTracker.failed("lane/0", before, down());
         outageTracker.succeeded("lane/0");
         outageTracker.failed("child/a/0", before, down());
@@ -55,16 +55,16 @@ class OutageTrackerTest {
 
     @Test
     void a_step_that_began_after_an_outage_and_fails_begins_another() {
-        outageTracker.failed("lane/0", outageTracker.over(), down());
+        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
         outageTracker.succeeded("lane/0");
-        outageTracker.failed("child/a/0", outageTracker.over(), down());
+        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
 
         assertThat(heard).containsExactly("unavailable", "available", "unavailable");
     }
 
     @Test
     void a_worker_that_never_failed_does_not_end_an_outage() {
-        outageTracker.failed("lane/0", outageTracker.over(), down());
+        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
         outageTracker.succeeded("child/a/0");
 
         assertThat(heard).containsExactly("unavailable");
@@ -72,10 +72,10 @@ class OutageTrackerTest {
 
     @Test
     void an_outage_is_over_only_when_every_worker_that_met_it_has_succeeded() {
-        outageTracker.failed("lane/0", outageTracker.over(), down());
-        outageTracker.failed("child/a/0", outageTracker.over(), down());
+        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
+        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
         outageTracker.succeeded("lane/0");
-        outageTracker.failed("child/a/0", outageTracker.over(), down());
+        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
         assertThat(heard).containsExactly("unavailable");
         outageTracker.succeeded("child/a/0");
 
@@ -84,8 +84,8 @@ class OutageTrackerTest {
 
     @Test
     void a_worker_that_has_ended_is_waited_for_no_longer_and_its_end_is_no_news_of_the_store() {
-        outageTracker.failed("lane/0", outageTracker.over(), down());
-        outageTracker.failed("child/a/0", outageTracker.over(), down());
+        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
+        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
         outageTracker.succeeded("lane/0");
         outageTracker.ended("child/a/0");
         assertThat(heard).containsExactly("unavailable");
@@ -96,9 +96,9 @@ class OutageTrackerTest {
 
     @Test
     void a_worker_that_fails_otherwise_meanwhile_does_not_keep_the_outage_up() {
-        outageTracker.failed("lane/0", outageTracker.over(), down());
-        outageTracker.failed("child/a/0", outageTracker.over(), down());
-        outageTracker.failed("child/a/0", outageTracker.over(), new IllegalStateException("a bug"));
+        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
+        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
+        outageTracker.failed("child/a/0", outageTracker.endedOutages(), new IllegalStateException("a bug"));
         outageTracker.succeeded("lane/0");
 
         assertThat(heard).containsExactly("unavailable", "available");
@@ -107,9 +107,9 @@ class OutageTrackerTest {
     @Test
     void a_silence_that_turns_out_to_be_an_outage_is_one_warning() {
         assertThat(warnings(() -> {
-                    outageTracker.silent();
-                    outageTracker.failed("open", outageTracker.over(), down());
-                    outageTracker.silent();
+                    outageTracker.warnSlowStore();
+                    outageTracker.failed("open", outageTracker.endedOutages(), down());
+                    outageTracker.warnSlowStore();
                 }))
                 .isEqualTo(1);
         assertThat(heard).containsExactly("unavailable");
@@ -118,7 +118,7 @@ class OutageTrackerTest {
     @Test
     void the_next_outage_is_told_again() {
         for (int outage = 0; outage < 2; outage++) {
-            outageTracker.failed("lane/0", outageTracker.over(), down());
+            outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
             outageTracker.succeeded("lane/0");
         }
 
@@ -127,7 +127,7 @@ class OutageTrackerTest {
 
     @Test
     void another_failure_is_not_an_outage_of_the_store() {
-        outageTracker.failed("lane/0", outageTracker.over(), new IllegalStateException("a bug"));
+        outageTracker.failed("lane/0", outageTracker.endedOutages(), new IllegalStateException("a bug"));
         outageTracker.succeeded("lane/0");
 
         assertThat(heard).isEmpty();
@@ -136,13 +136,14 @@ class OutageTrackerTest {
     @Test
     void each_worker_pauses_longer_and_longer_and_begins_anew_after_a_success() {
         for (int failure = 0; failure < 10; failure++) {
-            outageTracker.failed("lane/0", outageTracker.over(), down());
+            outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
         }
-        assertThat(outageTracker.failed("lane/0", outageTracker.over(), down())).isGreaterThan(Duration.ofSeconds(2));
-        assertThat(outageTracker.failed("child/a/0", outageTracker.over(), down()))
+        assertThat(outageTracker.failed("lane/0", outageTracker.endedOutages(), down()))
+                .isGreaterThan(Duration.ofSeconds(2));
+        assertThat(outageTracker.failed("child/a/0", outageTracker.endedOutages(), down()))
                 .isLessThanOrEqualTo(Duration.ofMillis(200));
         outageTracker.succeeded("lane/0");
-        assertThat(outageTracker.failed("lane/0", outageTracker.over(), down()))
+        assertThat(outageTracker.failed("lane/0", outageTracker.endedOutages(), down()))
                 .isLessThanOrEqualTo(Duration.ofMillis(200));
     }
 
@@ -161,7 +162,7 @@ class OutageTrackerTest {
     @Test
     void an_outage_that_follows_another_at_once_is_warned_of_if_it_lasts() {
         failOnce();
-        outageTracker.failed("lane/0", outageTracker.over(), down());
+        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
         platform.pass(Duration.ofSeconds(5));
 
         assertThat(warnings(this::failOnce)).isEqualTo(2);
@@ -170,7 +171,7 @@ class OutageTrackerTest {
     @Test
     void an_outage_that_was_not_warned_of_ends_though_its_worker_has_ended() {
         failOnce();
-        outageTracker.failed("child/a/0", outageTracker.over(), down());
+        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
         outageTracker.ended("child/a/0");
         outageTracker.succeeded("lane/0");
 
@@ -178,7 +179,7 @@ class OutageTrackerTest {
     }
 
     private void failOnce() {
-        outageTracker.failed("lane/0", outageTracker.over(), down());
+        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
         outageTracker.succeeded("lane/0");
     }
 

@@ -226,7 +226,7 @@ class WorkerRunnerTest {
         WorkerRunner stopped = new WorkerRunner(platform, worker, told);
         stopped.signal();
         platform.pass(Duration.ZERO);
-        told.failed("another", told.over(), new StoreUnavailableException("down", null));
+        told.failed("another", told.endedOutages(), new StoreUnavailableException("down", null));
 
         assertThat(stopped.stop()).isDone();
         assertThat(heard).isEmpty();

@@ -17,8 +17,8 @@ public sealed interface Contribution {
      */
     record Member(String group, BigDecimal amount) implements Contribution {
 
-        private static final int LONGEST = 512;
-        private static final int DIGITS = 100;
+        private static final int MAX_GROUP_LENGTH = 512;
+        private static final int MAX_DIGITS = 100;
 
         /**
          * Validates the group and the amount.
@@ -28,16 +28,16 @@ public sealed interface Contribution {
          */
         public Member {
             if (group.isEmpty()
-                    || group.length() > LONGEST
+                    || group.length() > MAX_GROUP_LENGTH
                     || group.indexOf(0) >= 0
                     || !UTF_8.newEncoder().canEncode(group)) {
                 throw new IllegalArgumentException("invalid group of " + group.length() + " characters: use 1 to "
-                        + LONGEST + ", and neither the NUL character nor half of a surrogate pair");
+                        + MAX_GROUP_LENGTH + ", and neither the NUL character nor half of a surrogate pair");
             }
-            if (amount.scale() > DIGITS || (long) amount.precision() - amount.scale() > DIGITS) {
+            if (amount.scale() > MAX_DIGITS || (long) amount.precision() - amount.scale() > MAX_DIGITS) {
                 throw new IllegalArgumentException(
                         "invalid amount of " + amount.precision() + " digits, " + amount.scale()
-                                + " of them after the decimal point: use at most " + DIGITS + " on either side");
+                                + " of them after the decimal point: use at most " + MAX_DIGITS + " on either side");
             }
         }
     }

@@ -49,7 +49,7 @@ public final class Rollup implements TransactionalProjection<Connection> {
     /** The default schema of {@code PostgresStore}. */
     private static final String SCHEMA = "fanout";
 
-    private static final int LONGEST = 127;
+    private static final int MAX_NAME_LENGTH = 127;
 
     private final String name;
     private final Function<Event, Contribution> contribution;
@@ -72,9 +72,9 @@ public final class Rollup implements TransactionalProjection<Connection> {
      * @throws IllegalArgumentException if the name is empty or too long
      */
     public static Rollup named(String name, Function<Event, Contribution> contribution) {
-        if (name.isBlank() || name.length() > LONGEST || name.indexOf(0) >= 0) {
-            throw new IllegalArgumentException(
-                    "invalid rollup '" + FanoutException.oneLine(name) + "': use 1 to " + LONGEST + " characters");
+        if (name.isBlank() || name.length() > MAX_NAME_LENGTH || name.indexOf(0) >= 0) {
+            throw new IllegalArgumentException("invalid rollup '" + FanoutException.oneLine(name) + "': use 1 to "
+                    + MAX_NAME_LENGTH + " characters");
         }
         return new Rollup(name, Objects.requireNonNull(contribution, "contribution"), new SchemaName(SCHEMA));
     }
@@ -105,16 +105,16 @@ public final class Rollup implements TransactionalProjection<Connection> {
     }
 
     private void write(SortedMap<EntityRef, Share> newest, Connection tx) throws SQLException {
-        Map<EntityRef, Share> held = tables.held(newest.keySet(), tx);
-        Changes changes = Changes.between(newest, held);
+        Map<EntityRef, Share> stored = tables.readShares(newest.keySet(), tx);
+        Changes changes = Changes.between(newest, stored);
         if (!changes.shares().isEmpty()) {
-            tables.write(changes, held, tx);
+            tables.write(changes, stored, tx);
         }
     }
 
     @Override
     public void reset(Connection tx) throws SQLException {
-        tables.empty(tx);
+        tables.deleteAll(tx);
     }
 
     /**

@@ -31,17 +31,17 @@ final class RollupTables {
     }
 
     /** Reads the stored shares. Entities without one are omitted. */
-    Map<EntityRef, Share> held(Collection<EntityRef> some, Connection tx) throws SQLException {
-        List<EntityRef> entities = List.copyOf(some);
+    Map<EntityRef, Share> readShares(Collection<EntityRef> requested, Connection tx) throws SQLException {
+        List<EntityRef> entities = List.copyOf(requested);
         try (PreparedStatement read = prepare(tx, "rollup/read-members")) {
             bind(read, texts(entities, EntityRef::tenant), texts(entities, EntityRef::type), ids(entities), rollup);
-            Map<EntityRef, Share> held = new HashMap<>();
+            Map<EntityRef, Share> stored = new HashMap<>();
             try (ResultSet rows = query(read)) {
                 while (rows.next()) {
-                    held.put(entities.get(rows.getInt(1) - 1), new Share(rows.getLong(2), member(rows)));
+                    stored.put(entities.get(rows.getInt(1) - 1), new Share(rows.getLong(2), member(rows)));
                 }
             }
-            return held;
+            return stored;
         }
     }
 
@@ -51,7 +51,7 @@ final class RollupTables {
     }
 
     /** Writes the changes of a batch. {@code held} contains the stored shares that they were computed from. */
-    void write(Changes changes, Map<EntityRef, Share> held, Connection tx) throws SQLException {
+    void write(Changes changes, Map<EntityRef, Share> stored, Connection tx) throws SQLException {
         List<EntityRef> entities = List.copyOf(changes.shares().keySet());
         List<Share> shares = List.copyOf(changes.shares().values());
         List<Group> groups = List.copyOf(changes.differences().keySet());
@@ -66,7 +66,7 @@ final class RollupTables {
                     shares.stream().mapToLong(Share::version).toArray(),
                     entities.stream()
                             .mapToLong(entity ->
-                                    held.getOrDefault(entity, Share.NONE).version())
+                                    stored.getOrDefault(entity, Share.NONE).version())
                             .toArray(),
                     texts(shares, Share::group),
                     texts(shares, Share::amount),
@@ -98,7 +98,7 @@ final class RollupTables {
         }
     }
 
-    void empty(Connection tx) throws SQLException {
+    void deleteAll(Connection tx) throws SQLException {
         try (PreparedStatement empty = prepare(tx, "rollup/empty-members", "rollup/empty-parts")) {
             bind(empty, rollup, rollup);
             empty.execute();

@@ -45,8 +45,8 @@ final class AppendBatchCall {
                 storeContext.statements().get(large ? "append/append-large-batch" : "append/append-batch"))) {
             TextColumns texts = new TextColumns(tx, call, large);
             bindAppends(tx, call, texts, batch);
-            bindEvents(tx, call, texts, flat(batch, EntityAppend::events));
-            List<Numbered<Route>> routes = flat(batch, AppendCall::routes);
+            bindEvents(tx, call, texts, flatten(batch, EntityAppend::events));
+            List<Numbered<Route>> routes = flatten(batch, AppendCall::routes);
             bindRoutes(tx, call, routes);
             AppendCall.bindWakes(
                     call,
@@ -55,7 +55,7 @@ final class AppendBatchCall {
                     tx,
                     routes.stream().map(Numbered::value).toList());
             try (ResultSet rows = call.executeQuery()) {
-                return answers(batch, rows);
+                return readResults(batch, rows);
             }
         }
     }
@@ -105,7 +105,7 @@ final class AppendBatchCall {
         }
     }
 
-    private static <V> List<Numbered<V>> flat(List<EntityAppend> batch, Function<EntityAppend, List<V>> part) {
+    private static <V> List<Numbered<V>> flatten(List<EntityAppend> batch, Function<EntityAppend, List<V>> part) {
         List<Numbered<V>> all = new ArrayList<>();
         for (int i = 0; i < batch.size(); i++) {
             for (V value : part.apply(batch.get(i))) {
@@ -158,11 +158,11 @@ final class AppendBatchCall {
     /**
      * Reads all rows before returning a result, because a conflict is the last row and invalidates the earlier ones.
      */
-    private static List<Result> answers(List<EntityAppend> batch, ResultSet rows) throws SQLException {
+    private static List<Result> readResults(List<EntityAppend> batch, ResultSet rows) throws SQLException {
         Result[] results = new Result[batch.size()];
         while (rows.next()) {
             int nth = rows.getInt("nth") - 1;
-            results[nth] = AppendCall.answer(batch.get(nth), rows);
+            results[nth] = AppendCall.readResult(batch.get(nth), rows);
         }
         return List.copyOf(Arrays.asList(results));
     }

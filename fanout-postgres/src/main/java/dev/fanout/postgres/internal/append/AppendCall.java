@@ -32,17 +32,17 @@ import org.jspecify.annotations.Nullable;
 public final class AppendCall {
 
     private final StoreContext storeContext;
-    private final AppendOneCall one;
+    private final AppendOneCall fastPath;
 
     AppendCall(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.one = new AppendOneCall(storeContext);
+        this.fastPath = new AppendOneCall(storeContext);
     }
 
     Result run(Connection tx, EntityAppend append) throws SQLException {
         List<Route> routes = routes(append);
-        if (AppendOneCall.fits(append, routes)) {
-            OptionalLong version = one.run(tx, append, routes.get(0));
+        if (AppendOneCall.supports(append, routes)) {
+            OptionalLong version = fastPath.run(tx, append, routes.get(0));
             if (version.isPresent()) {
                 return new Result.Written(version.getAsLong());
             }
@@ -59,7 +59,7 @@ public final class AppendCall {
             bindMore(tx, call, append.events());
             try (ResultSet row = call.executeQuery()) {
                 row.next();
-                return answer(append, row);
+                return readResult(append, row);
             }
         }
     }
@@ -173,11 +173,11 @@ public final class AppendCall {
     }
 
     /** Maps the current row to a result, or throws if it reports a conflict. */
-    static Result answer(EntityAppend append, ResultSet row) throws SQLException {
+    static Result readResult(EntityAppend append, ResultSet row) throws SQLException {
         long first = row.getLong("first_version");
         return switch (row.getString("status")) {
             case "appended" -> new Result.Written(first + append.events().size() - 1);
-            case "repeated" -> new Result.Repeated(earlier(first, row), Set.of());
+            case "repeated" -> new Result.Repeated(earlierEventIds(first, row), Set.of());
             case "conflict" ->
                 throw new VersionConflictException(
                         append.entity(), append.expecting().orElseThrow(), first, "version");
@@ -191,7 +191,7 @@ public final class AppendCall {
         };
     }
 
-    private static List<Appended.Id> earlier(long first, ResultSet row) throws SQLException {
+    private static List<Appended.Id> earlierEventIds(long first, ResultSet row) throws SQLException {
         UUID[] ids = (UUID[]) row.getArray("event_ids").getArray();
         Appended.Id[] events = new Appended.Id[ids.length];
         for (int i = 0; i < ids.length; i++) {

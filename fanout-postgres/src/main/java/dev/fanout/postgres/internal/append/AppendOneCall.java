@@ -28,17 +28,16 @@ final class AppendOneCall {
         this.storeContext = storeContext;
     }
 
-    static boolean fits(EntityAppend append, List<Route> routes) {
+    static boolean supports(EntityAppend append, List<Route> routes) {
         return append.events().size() == 1 && routes.size() == 1 && append.key().isEmpty();
     }
 
     /** Returns the version written, or empty if nothing was written. */
     OptionalLong run(Connection tx, EntityAppend append, Route route) throws SQLException {
-        boolean mustBeThere =
-                append.expecting().isPresent() && append.expecting().getAsLong() > 0;
-        String sql = storeContext.statements().get(mustBeThere ? "append/append-expected" : "append/append-one");
+        boolean mustExist = append.expecting().isPresent() && append.expecting().getAsLong() > 0;
+        String sql = storeContext.statements().get(mustExist ? "append/append-expected" : "append/append-one");
         try (PreparedStatement call = tx.prepareStatement(sql)) {
-            int bound = mustBeThere ? bindExpected(call, append) : bindAny(call, append);
+            int bound = mustExist ? bindExpected(call, append) : bindAny(call, append);
             bindEvent(call, bound, append.events().get(0), route);
             AppendCall.bindWake(call, bound + 11, storeContext, tx, route.lane());
             try (ResultSet row = call.executeQuery()) {

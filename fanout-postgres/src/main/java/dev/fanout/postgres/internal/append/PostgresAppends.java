@@ -36,13 +36,13 @@ public final class PostgresAppends implements Appends<Connection> {
     private final StoreContext storeContext;
     private final LayoutRegistry layoutRegistry;
     private final AppendCall single;
-    private final AppendBatchCall several;
+    private final AppendBatchCall batchCall;
 
     public PostgresAppends(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.layoutRegistry = new LayoutRegistry(storeContext.statements());
         this.single = new AppendCall(storeContext);
-        this.several = new AppendBatchCall(storeContext);
+        this.batchCall = new AppendBatchCall(storeContext);
     }
 
     @Override
@@ -50,8 +50,9 @@ public final class PostgresAppends implements Appends<Connection> {
         Objects.requireNonNull(tx, "tx");
         try {
             refuseUnlessWritable(tx);
-            boolean usual = batch.size() == 1 && (batch.get(0).events().size() == 1 || !AppendBatchCall.isLarge(batch));
-            List<Result> results = usual ? List.of(single.run(tx, batch.get(0))) : several.run(tx, batch);
+            boolean singleCall =
+                    batch.size() == 1 && (batch.get(0).events().size() == 1 || !AppendBatchCall.isLarge(batch));
+            List<Result> results = singleCall ? List.of(single.run(tx, batch.get(0))) : batchCall.run(tx, batch);
             return results.stream().anyMatch(Result.Repeated.class::isInstance)
                     ? withEarlierStreams(tx, batch, results)
                     : results;
@@ -123,7 +124,7 @@ public final class PostgresAppends implements Appends<Connection> {
     }
 
     private static String whyReadOnly(Connection tx) {
-        return StandbyGuard.isReported(tx)
+        return StandbyGuard.isStandby(tx)
                 ? "the server is a standby: append on the primary"
                 : "the transaction is read-only: append in one that may write";
     }
@@ -161,15 +162,15 @@ public final class PostgresAppends implements Appends<Connection> {
     }
 
     private boolean hasSchema(Connection tx) throws SQLException {
-        try (PreparedStatement ask =
+        try (PreparedStatement query =
                         tx.prepareStatement(storeContext.statements().get("append/has-schema"));
-                ResultSet row = ask.executeQuery()) {
+                ResultSet row = query.executeQuery()) {
             return row.next() && row.getBoolean(1);
         }
     }
 
     @Override
     public <R> R inTransaction(Work<Connection, R> work) throws Exception {
-        return storeContext.sessions().lend("running a transaction", work);
+        return storeContext.sessions().applicationTransaction("running a transaction", work);
     }
 }

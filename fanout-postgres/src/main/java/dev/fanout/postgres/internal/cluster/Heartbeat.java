@@ -17,14 +17,14 @@ import java.time.Duration;
 final class Heartbeat implements AutoCloseable {
 
     /** The network timeout. Two timeouts still fit into the shortest practical lease. */
-    private static final Duration ANSWER = Duration.ofSeconds(3);
+    private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(3);
 
     private final StoreContext storeContext;
-    private final DedicatedConnection own;
+    private final DedicatedConnection dedicated;
 
     Heartbeat(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.own = new DedicatedConnection(storeContext.direct(), "heartbeat", ANSWER);
+        this.dedicated = new DedicatedConnection(storeContext.direct(), "heartbeat", NETWORK_TIMEOUT);
     }
 
     boolean beat(long node) {
@@ -34,14 +34,14 @@ final class Heartbeat implements AutoCloseable {
     /** Runs a statement on the heartbeat's connection. It may be run twice. */
     <R> R run(String what, Sessions.Step<R, RuntimeException> step) {
         return storeContext.direct().available()
-                ? own.run(what, step)
+                ? dedicated.run(what, step)
                 : storeContext.sessions().autocommit(what, step);
     }
 
     private boolean beat(Connection connection, long node) throws SQLException {
         try (PreparedStatement statement =
                 connection.prepareStatement(storeContext.statements().get("cluster/beat-node"))) {
-            StoreContext.Backend listener = storeContext.listening();
+            StoreContext.Backend listener = storeContext.listenerBackend();
             statement.setObject(1, listener == null ? null : listener.pid(), Types.INTEGER);
             statement.setObject(2, listener == null ? null : listener.start(), Types.TIMESTAMP_WITH_TIMEZONE);
             statement.setArray(
@@ -56,6 +56,6 @@ final class Heartbeat implements AutoCloseable {
     /** Closes the connection without waiting. A heartbeat in progress fails. */
     @Override
     public void close() {
-        own.close();
+        dedicated.close();
     }
 }

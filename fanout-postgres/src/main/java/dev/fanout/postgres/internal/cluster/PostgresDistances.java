@@ -29,13 +29,13 @@ public final class PostgresDistances implements Distances {
     private final StoreContext storeContext;
     private final Sessions sessions;
     private final Statements statements;
-    private final PipelinedTransactions steps;
+    private final PipelinedTransactions transactions;
 
     public PostgresDistances(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
         this.statements = storeContext.statements();
-        this.steps = new PipelinedTransactions(sessions);
+        this.transactions = new PipelinedTransactions(sessions);
     }
 
     @Override
@@ -134,7 +134,7 @@ public final class PostgresDistances implements Distances {
 
     @Override
     public void failed(List<Failed> failures) {
-        steps.run("storing failures", (connection, opening, answers) -> {
+        transactions.run("storing failures", (connection, opening, openingResults) -> {
             String sql = statements.chain(opening, "cluster/store-failures");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)

@@ -108,7 +108,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
                 throw e;
             }
         }
-        endBlockers(resource);
+        terminateBlockers(resource);
         return tryAgain(resource, seen, node);
     }
 
@@ -151,7 +151,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
         return failure.getCause() instanceof SQLException cause && "55P03".equals(cause.getSQLState());
     }
 
-    private void endBlockers(String resource) {
+    private void terminateBlockers(String resource) {
         sessions.autocommit("terminating sessions that block " + resource, connection -> {
             try (PreparedStatement statement =
                     connection.prepareStatement(statements.get("cluster/terminate-lease-blockers"))) {

@@ -72,10 +72,11 @@ final class SurveyRows {
     }
 
     Survey survey() {
-        return new Survey(nodes, leases, ended, heads, new Layout(streams, numbered(), rebuilds), asked, incarnation);
+        return new Survey(
+                nodes, leases, ended, heads, new Layout(streams, withGenerations(), rebuilds), asked, incarnation);
     }
 
-    private List<Layout.Attachment> numbered() {
+    private List<Layout.Attachment> withGenerations() {
         return attachments.stream()
                 .map(one -> new Layout.Attachment(
                         one.no(),
@@ -91,14 +92,14 @@ final class SurveyRows {
     }
 
     private static Layout.Rebuilding rebuild(ResultSet row) throws SQLException {
-        String[] words = (String[]) row.getArray("children").getArray();
+        String[] formAndState = (String[]) row.getArray("children").getArray();
         return new Layout.Rebuilding(
                 row.getInt("no"),
                 row.getString("name"),
                 row.getInt("target"),
                 row.getInt("partition"),
-                Rebuild.Form.valueOf(words[0]),
-                Rebuild.State.valueOf(words[1]),
+                Rebuild.Form.valueOf(formAndState[0]),
+                Rebuild.State.valueOf(formAndState[1]),
                 row.getBoolean("flag"),
                 row.getLong("value"));
     }

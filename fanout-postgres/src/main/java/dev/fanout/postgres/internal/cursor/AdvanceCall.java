@@ -31,7 +31,7 @@ import java.util.List;
 final class AdvanceCall {
 
     private final StoreContext storeContext;
-    private final Advance step;
+    private final Advance checkpoint;
     private final AdvanceManyCall cursor;
     private final List<Blocked> blocked;
     private final List<Aside> parked;
@@ -40,41 +40,42 @@ final class AdvanceCall {
     private final List<Forward> forwarded;
     private final EnqueueCall enqueued;
 
-    AdvanceCall(StoreContext storeContext, Advance step) {
+    AdvanceCall(StoreContext storeContext, Advance checkpoint) {
         this.storeContext = storeContext;
-        this.step = step;
-        this.cursor = new AdvanceManyCall(storeContext, List.of(step), AdvanceManyCall.Wait.UNBOUND);
-        this.blocked = step.parking().blocked();
-        this.parked = step.parking().parked();
-        this.freed = step.parking().freed();
+        this.checkpoint = checkpoint;
+        this.cursor = new AdvanceManyCall(storeContext, List.of(checkpoint), AdvanceManyCall.Wait.UNBOUND);
+        this.blocked = checkpoint.parking().blocked();
+        this.parked = checkpoint.parking().parked();
+        this.freed = checkpoint.parking().freed();
         this.unblocked =
                 freed.stream().filter(Freed::unblocked).map(Freed::entityNo).toList();
-        this.forwarded = step.forwarded().stream()
+        this.forwarded = checkpoint.forwarded().stream()
                 .sorted(Comparator.comparingLong(Forward::position))
                 .toList();
-        this.enqueued = new EnqueueCall(step);
+        this.enqueued = new EnqueueCall(checkpoint);
     }
 
     /**
      * Sends the statements and checks their results, starting with the fence.
      *
      * @param opening the name of the statement to send first
-     * @param ofOpening its parameters
-     * @param answersOfOpening the number of results that it returns
+     * @param openingParameters its parameters
+     * @param openingResults the number of results that it returns
      */
-    void run(Connection connection, String opening, List<String> ofOpening, int answersOfOpening) throws SQLException {
+    void run(Connection connection, String opening, List<String> openingParameters, int openingResults)
+            throws SQLException {
         List<String> names = names(opening);
         String sql = storeContext.statements().chain(names.toArray(String[]::new));
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            bind(connection, statement, ofOpening);
-            judge(MultiResults.of(statement).skip(answersOfOpening - 1), names);
+            bind(connection, statement, openingParameters);
+            checkResults(MultiResults.of(statement).skip(openingResults - 1), names);
         }
     }
 
     private List<String> names(String opening) {
         List<String> names = new ArrayList<>();
         names.add(opening);
-        addIf(loses(), "cursor/mark-rebuild", names);
+        addIf(recordsLoss(), "cursor/mark-rebuild", names);
         names.add("cursor/advance-many");
         addIf(!blocked.isEmpty(), "cursor/park-entities", names);
         addIf(!parked.isEmpty(), "cursor/park-events", names);
@@ -86,8 +87,8 @@ final class AdvanceCall {
         return names;
     }
 
-    private boolean loses() {
-        return step.to().counts().lost() > step.from().counts().lost();
+    private boolean recordsLoss() {
+        return checkpoint.to().counts().lost() > checkpoint.from().counts().lost();
     }
 
     private static void addIf(boolean needed, String name, List<String> names) {
@@ -96,42 +97,43 @@ final class AdvanceCall {
         }
     }
 
-    private void judge(MultiResults multiResults, List<String> names) throws SQLException {
+    private void checkResults(MultiResults multiResults, List<String> names) throws SQLException {
         Verdict verdict = Verdict.FENCED;
-        long passedOn = forwarded.size();
+        long forwardedCount = forwarded.size();
         for (String name : names.subList(1, names.size())) {
             multiResults.skip(1);
             switch (name) {
                 case "cursor/advance-many" ->
                     verdict = AdvanceManyCall.verdicts(multiResults.rows()).get(0);
-                case "cursor/forward" -> passedOn = multiResults.number();
+                case "cursor/forward" -> forwardedCount = multiResults.number();
                 default -> {}
             }
         }
-        CheckpointBatcher.check(verdict, step);
-        if (passedOn < forwarded.size()) {
+        CheckpointBatcher.check(verdict, checkpoint);
+        if (forwardedCount < forwarded.size()) {
             throw new ForgottenException("the cursor of child "
-                    + step.attachment().child() + ", partition "
-                    + step.partition() + " was to forward " + forwarded.size()
+                    + checkpoint.attachment().child() + ", partition "
+                    + checkpoint.partition() + " was to forward " + forwarded.size()
                     + " records, of which the log holds only "
-                    + passedOn + ": the others were removed, or their publication was lost; nothing was written");
+                    + forwardedCount + ": the others were removed, or their publication was lost; nothing was written");
         }
     }
 
-    private void bind(Connection connection, PreparedStatement statement, List<String> ofOpening) throws SQLException {
+    private void bind(Connection connection, PreparedStatement statement, List<String> openingParameters)
+            throws SQLException {
         Parameters parameters = Parameters.of(statement);
-        for (String parameter : ofOpening) {
+        for (String parameter : openingParameters) {
             parameters.add(parameter);
         }
-        if (loses()) {
-            parameters.add(step.attachment().no());
+        if (recordsLoss()) {
+            parameters.add(checkpoint.attachment().no());
         }
         cursor.bind(parameters);
         bindParked(parameters);
         if (!forwarded.isEmpty()) {
             List<Route> routes = forwarded.stream().map(Forward::route).toList();
             bindForwarded(parameters, routes);
-            parameters.passed(AppendCall.bindWakes(statement, parameters.next(), storeContext, connection, routes));
+            parameters.skip(AppendCall.bindWakes(statement, parameters.nextIndex(), storeContext, connection, routes));
         }
         if (!freed.isEmpty()) {
             bindFreed(parameters);
@@ -142,8 +144,8 @@ final class AdvanceCall {
     private void bindParked(Parameters parameters) throws SQLException {
         if (!blocked.isEmpty()) {
             parameters
-                    .add(step.attachment().no())
-                    .add(step.partition())
+                    .add(checkpoint.attachment().no())
+                    .add(checkpoint.partition())
                     .add(blocked.stream().mapToLong(Blocked::entityNo).toArray())
                     .add(blocked.stream().mapToLong(Blocked::version).toArray())
                     .addCauses(blocked.stream().map(Blocked::cause).toArray(String[]::new))
@@ -152,14 +154,14 @@ final class AdvanceCall {
         }
         if (!parked.isEmpty()) {
             parameters
-                    .add(step.attachment().no())
-                    .add(step.partition())
+                    .add(checkpoint.attachment().no())
+                    .add(checkpoint.partition())
                     .add(parked.stream().mapToLong(Aside::entityNo).toArray())
                     .add(parked.stream().mapToLong(Aside::version).toArray())
                     .add(parked.stream().mapToLong(Aside::position).toArray())
                     .add(replayed())
-                    .add(step.attachment().stream())
-                    .add(step.partition());
+                    .add(checkpoint.attachment().stream())
+                    .add(checkpoint.partition());
         }
     }
 
@@ -175,19 +177,19 @@ final class AdvanceCall {
         parameters
                 .add(freed.stream().mapToLong(Freed::entityNo).toArray())
                 .add(freed.stream().mapToLong(Freed::version).toArray())
-                .add(step.attachment().no());
+                .add(checkpoint.attachment().no());
         if (!unblocked.isEmpty()) {
             parameters
-                    .add(step.attachment().no())
+                    .add(checkpoint.attachment().no())
                     .add(unblocked.stream().mapToLong(Long::longValue).toArray());
         }
     }
 
     private void bindForwarded(Parameters parameters, List<Route> routes) throws SQLException {
         parameters
-                .add(step.attachment().stream())
-                .add(step.partition())
-                .add(step.attachment().no())
+                .add(checkpoint.attachment().stream())
+                .add(checkpoint.partition())
+                .add(checkpoint.attachment().no())
                 .add(forwarded.stream().mapToLong(Forward::position).toArray())
                 .add(forwarded.stream().mapToLong(Forward::entityNo).toArray())
                 .add(forwarded.stream().mapToLong(Forward::version).toArray())

@@ -38,17 +38,17 @@ final class AdvanceManyCall {
     }
 
     private final StoreContext storeContext;
-    private final List<Advance> steps;
+    private final List<Advance> checkpoints;
     private final Wait wait;
 
-    AdvanceManyCall(StoreContext storeContext, List<Advance> steps, Wait wait) {
+    AdvanceManyCall(StoreContext storeContext, List<Advance> checkpoints, Wait wait) {
         this.storeContext = storeContext;
-        this.steps = steps;
+        this.checkpoints = checkpoints;
         this.wait = wait;
     }
 
     /** Returns the outcome of each checkpoint, in order. */
-    List<Verdict> run(Connection connection, String opening, int answersOfOpening) throws SQLException {
+    List<Verdict> run(Connection connection, String opening, int openingResults) throws SQLException {
         boolean bound = wait == Wait.BOUND;
         String sql = bound
                 ? storeContext.statements().chain(opening, "cursor/bound-lock-wait", "cursor/advance-many")
@@ -56,7 +56,7 @@ final class AdvanceManyCall {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             bind(Parameters.of(statement).add(storeContext.idleTimeout()));
             return verdicts(MultiResults.of(statement)
-                    .skip(answersOfOpening + (bound ? 1 : 0))
+                    .skip(openingResults + (bound ? 1 : 0))
                     .rows());
         }
     }
@@ -74,15 +74,15 @@ final class AdvanceManyCall {
     /** Adds the statement's parameters. */
     void bind(Parameters parameters) throws SQLException {
         parameters
-                .add(ints(step -> step.attachment().no()))
-                .add(texts(step -> step.attachment().epoch()))
-                .add(texts(step -> step.lease().resource()))
-                .add(longs(step -> step.lease().node()))
-                .add(longs(step -> step.lease().token()))
-                .add(ints(step -> step.attachment().stream()))
+                .add(ints(checkpoint -> checkpoint.attachment().no()))
+                .add(texts(checkpoint -> checkpoint.attachment().epoch()))
+                .add(texts(checkpoint -> checkpoint.lease().resource()))
+                .add(longs(checkpoint -> checkpoint.lease().node()))
+                .add(longs(checkpoint -> checkpoint.lease().token()))
+                .add(ints(checkpoint -> checkpoint.attachment().stream()))
                 .add(ints(Advance::partition))
-                .add(longs(step -> step.to().step()))
-                .add(longs(step -> step.to().position()));
+                .add(longs(checkpoint -> checkpoint.to().step()))
+                .add(longs(checkpoint -> checkpoint.to().position()));
         for (ToLongFunction<Counts> count : List.<ToLongFunction<Counts>>of(
                 Counts::applied,
                 Counts::gated,
@@ -91,16 +91,19 @@ final class AdvanceManyCall {
                 Counts::parked,
                 Counts::discarded,
                 Counts::lost)) {
-            parameters.add(longs(step -> count.applyAsLong(step.to().counts())));
+            parameters.add(longs(checkpoint -> count.applyAsLong(checkpoint.to().counts())));
         }
         parameters
-                .add(longs(step -> step.from().step()))
-                .add(longs(step -> step.from().position()))
-                .add(longs(step -> step.last().map(LogRecord::position).orElse(-1L)))
-                .add(longs(step -> step.last()
+                .add(longs(checkpoint -> checkpoint.from().step()))
+                .add(longs(checkpoint -> checkpoint.from().position()))
+                .add(longs(
+                        checkpoint -> checkpoint.last().map(LogRecord::position).orElse(-1L)))
+                .add(longs(checkpoint -> checkpoint
+                        .last()
                         .map(record -> EventRowMapper.micros(record.committedAt()))
                         .orElse(0L)))
-                .add(texts(step -> step.last()
+                .add(texts(checkpoint -> checkpoint
+                        .last()
                         .map(record -> record.event().id().toString())
                         .orElse(null)));
         bindGates(parameters, Advance::gates);
@@ -108,13 +111,15 @@ final class AdvanceManyCall {
     }
 
     private void bindGates(Parameters parameters, Function<Advance, Map<Long, Long>> which) throws SQLException {
-        int count = steps.stream().mapToInt(step -> which.apply(step).size()).sum();
+        int count = checkpoints.stream()
+                .mapToInt(checkpoint -> which.apply(checkpoint).size())
+                .sum();
         int[] numbers = new int[count];
         long[] entities = new long[count];
         long[] versions = new long[count];
         int set = 0;
-        for (int i = 0; i < steps.size(); i++) {
-            for (Map.Entry<Long, Long> gate : which.apply(steps.get(i)).entrySet()) {
+        for (int i = 0; i < checkpoints.size(); i++) {
+            for (Map.Entry<Long, Long> gate : which.apply(checkpoints.get(i)).entrySet()) {
                 numbers[set] = i + 1;
                 entities[set] = gate.getKey();
                 versions[set++] = gate.getValue();
@@ -124,14 +129,14 @@ final class AdvanceManyCall {
     }
 
     private int[] ints(ToIntFunction<Advance> of) {
-        return steps.stream().mapToInt(of).toArray();
+        return checkpoints.stream().mapToInt(of).toArray();
     }
 
     private long[] longs(ToLongFunction<Advance> of) {
-        return steps.stream().mapToLong(of).toArray();
+        return checkpoints.stream().mapToLong(of).toArray();
     }
 
     private String[] texts(Function<Advance, String> of) {
-        return steps.stream().map(of).toArray(String[]::new);
+        return checkpoints.stream().map(of).toArray(String[]::new);
     }
 }

@@ -25,74 +25,76 @@ final class CheckpointBatcher {
     private static final int MANY_GATES = 512;
 
     private final StoreContext storeContext;
-    private final PipelinedTransactions owned;
-    private final GroupCommit<Written> shared;
+    private final PipelinedTransactions transactions;
+    private final GroupCommit<PendingCheckpoint> groupCommit;
 
     CheckpointBatcher(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.owned = new PipelinedTransactions(storeContext.sessions());
-        this.shared = new GroupCommit<>(
-                piece -> piece.step.lease().resource(), piece -> 1 + gates(piece.step), this::writeTogether);
+        this.transactions = new PipelinedTransactions(storeContext.sessions());
+        this.groupCommit = new GroupCommit<>(
+                entry -> entry.checkpoint.lease().resource(),
+                entry -> 1 + gates(entry.checkpoint),
+                this::writeTogether);
     }
 
     /** Returns whether a checkpoint changes only the cursor and gates. */
-    static boolean isUsual(Advance step) {
-        return step.parking().isEmpty()
-                && step.forwarded().isEmpty()
-                && step.enqueued().isEmpty()
-                && step.to().counts().lost() <= step.from().counts().lost();
+    static boolean canBatch(Advance checkpoint) {
+        return checkpoint.parking().isEmpty()
+                && checkpoint.forwarded().isEmpty()
+                && checkpoint.enqueued().isEmpty()
+                && checkpoint.to().counts().lost() <= checkpoint.from().counts().lost();
     }
 
-    void write(Advance step) {
-        Written piece = new Written(step);
-        if (gates(step) > MANY_GATES || !shared.write(piece)) {
-            write(List.of(piece), AdvanceManyCall.Wait.UNBOUND);
+    void write(Advance checkpoint) {
+        PendingCheckpoint entry = new PendingCheckpoint(checkpoint);
+        if (gates(checkpoint) > MANY_GATES || !groupCommit.write(entry)) {
+            write(List.of(entry), AdvanceManyCall.Wait.UNBOUND);
         }
-        piece.report();
+        entry.report();
     }
 
-    private static int gates(Advance step) {
-        return step.gates().size() + step.passed().size();
+    private static int gates(Advance checkpoint) {
+        return checkpoint.gates().size() + checkpoint.passed().size();
     }
 
-    private boolean writeTogether(List<Written> pieces) {
+    private boolean writeTogether(List<PendingCheckpoint> entries) {
         try {
-            write(pieces, AdvanceManyCall.Wait.BOUND);
+            write(entries, AdvanceManyCall.Wait.BOUND);
         } catch (SqlFailedException | UnreadableException failure) {
             // Nothing was written, and it is unknown which checkpoint caused the failure.
             return false;
         } catch (RuntimeException | Error failure) {
-            pieces.forEach(piece -> piece.failure = failure);
+            entries.forEach(entry -> entry.failure = failure);
         }
         return true;
     }
 
-    private void write(List<Written> pieces, AdvanceManyCall.Wait wait) {
-        List<Written> ordered = pieces.stream()
-                .sorted(Comparator.comparing(piece -> piece.step.lease().resource()))
+    private void write(List<PendingCheckpoint> entries, AdvanceManyCall.Wait wait) {
+        List<PendingCheckpoint> ordered = entries.stream()
+                .sorted(Comparator.comparing(entry -> entry.checkpoint.lease().resource()))
                 .toList();
         AdvanceManyCall call = new AdvanceManyCall(
-                storeContext, ordered.stream().map(piece -> piece.step).toList(), wait);
-        List<Verdict> verdicts =
-                owned.run("advancing " + names(ordered), ordered.get(0).step.lease(), call::run);
+                storeContext, ordered.stream().map(entry -> entry.checkpoint).toList(), wait);
+        List<Verdict> verdicts = transactions.run(
+                "advancing " + names(ordered), ordered.get(0).checkpoint.lease(), call::run);
         for (int i = 0; i < ordered.size(); i++) {
             ordered.get(i).verdict = verdicts.get(i);
         }
     }
 
-    private static String names(List<Written> pieces) {
-        String first = pieces.get(0).step.attachment().child();
-        return pieces.size() == 1 ? first : first + " and " + (pieces.size() - 1) + " more";
+    private static String names(List<PendingCheckpoint> entries) {
+        String first = entries.get(0).checkpoint.attachment().child();
+        return entries.size() == 1 ? first : first + " and " + (entries.size() - 1) + " more";
     }
 
     /** A checkpoint and its outcome. The writing thread sets the outcome before it wakes the waiting thread. */
-    private static final class Written {
-        private final Advance step;
+    private static final class PendingCheckpoint {
+        private final Advance checkpoint;
         private @Nullable Verdict verdict;
         private @Nullable Throwable failure;
 
-        Written(Advance step) {
-            this.step = step;
+        PendingCheckpoint(Advance checkpoint) {
+            this.checkpoint = checkpoint;
         }
 
         void report() {
@@ -102,25 +104,27 @@ final class CheckpointBatcher {
             if (failure instanceof RuntimeException thrown) {
                 throw thrown;
             }
-            check(verdict, step);
+            check(verdict, checkpoint);
         }
     }
 
     /** Throws unless the checkpoint was written. */
-    static void check(@Nullable Verdict verdict, Advance step) {
+    static void check(@Nullable Verdict verdict, Advance checkpoint) {
         if (verdict == Verdict.FENCED) {
-            throw new FencedException(step.lease());
+            throw new FencedException(checkpoint.lease());
         }
         if (verdict != Verdict.WRITTEN) {
-            throw forgotten(step);
+            throw lostCommits(checkpoint);
         }
     }
 
-    private static ForgottenException forgotten(Advance step) {
-        return new ForgottenException("the cursor of child " + step.attachment().child() + ", partition "
-                + step.partition() + " is not at checkpoint " + step.from().step() + ", position "
-                + step.from().position()
-                + ", or the log does not hold what was delivered: the database has lost commits, or another process advanced it;"
-                + " nothing was written");
+    private static ForgottenException lostCommits(Advance checkpoint) {
+        return new ForgottenException(
+                "the cursor of child " + checkpoint.attachment().child() + ", partition "
+                        + checkpoint.partition() + " is not at checkpoint "
+                        + checkpoint.from().step() + ", position "
+                        + checkpoint.from().position()
+                        + ", or the log does not hold what was delivered: the database has lost commits, or another process advanced it;"
+                        + " nothing was written");
     }
 }

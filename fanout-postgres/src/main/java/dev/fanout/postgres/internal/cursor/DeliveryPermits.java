@@ -14,16 +14,16 @@ import java.util.concurrent.Semaphore;
 final class DeliveryPermits {
 
     private final Semaphore free;
-    private final int ofOne;
+    private final int perChild;
     private final Map<String, Semaphore> children = new ConcurrentHashMap<>();
 
     DeliveryPermits(int atOnce) {
         this.free = new Semaphore(atOnce, true);
-        this.ofOne = Math.max(1, atOnce - 1);
+        this.perChild = Math.max(1, atOnce - 1);
     }
 
-    /** Waits for a permit. Release it with {@link #end}. */
-    void take(String child) {
+    /** Waits for a permit. Release it with {@link #release}. */
+    void acquire(String child) {
         Semaphore own = of(child);
         try {
             own.acquire();
@@ -39,12 +39,12 @@ final class DeliveryPermits {
         }
     }
 
-    void end(String child) {
+    void release(String child) {
         free.release();
         of(child).release();
     }
 
     private Semaphore of(String child) {
-        return children.computeIfAbsent(child, any -> new Semaphore(ofOne, true));
+        return children.computeIfAbsent(child, any -> new Semaphore(perChild, true));
     }
 }

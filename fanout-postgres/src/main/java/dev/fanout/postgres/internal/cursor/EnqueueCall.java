@@ -20,7 +20,7 @@ import java.util.function.ToLongFunction;
 /** Collects the statements of a checkpoint that update queue instances. They are sent after the fence. */
 public final class EnqueueCall {
 
-    private final Advance step;
+    private final Advance checkpoint;
     private final Map<String, Binding> statements = new LinkedHashMap<>();
 
     @FunctionalInterface
@@ -33,9 +33,9 @@ public final class EnqueueCall {
         void bind(Parameters parameters, Collection<R> rows) throws SQLException;
     }
 
-    EnqueueCall(Advance step) {
-        this.step = step;
-        Enqueued enqueued = step.enqueued();
+    EnqueueCall(Advance checkpoint) {
+        this.checkpoint = checkpoint;
+        Enqueued enqueued = checkpoint.enqueued();
         add("cursor/lock-lines", instances(enqueued), (parameters, all) -> parameters.add(longs(all, one -> one)));
         add("cursor/enqueue", enqueued.items(), this::bindItems);
         add("cursor/fall-behind", enqueued.behind(), this::bindBehind);
@@ -74,8 +74,8 @@ public final class EnqueueCall {
 
     private void bindItems(Parameters parameters, Collection<Item> items) throws SQLException {
         parameters
-                .add(step.attachment().stream())
-                .add(step.partition())
+                .add(checkpoint.attachment().stream())
+                .add(checkpoint.partition())
                 .add(longs(items, Item::position))
                 .add(longs(items, Item::instance))
                 .add(longs(items, Item::entityNo))
@@ -84,8 +84,8 @@ public final class EnqueueCall {
 
     private void bindBehind(Parameters parameters, Collection<Behind> behind) throws SQLException {
         parameters
-                .add(step.attachment().no())
-                .add(step.partition())
+                .add(checkpoint.attachment().no())
+                .add(checkpoint.partition())
                 .add(longs(behind, Behind::instance))
                 .add(longs(behind, Behind::position))
                 .add(behind.stream().map(one -> one.state().name()).toArray(String[]::new))
@@ -95,7 +95,7 @@ public final class EnqueueCall {
     }
 
     private void bindJoined(Parameters parameters, Collection<Long> joined) throws SQLException {
-        parameters.add(step.attachment().no()).add(step.partition()).add(longs(joined, one -> one));
+        parameters.add(checkpoint.attachment().no()).add(checkpoint.partition()).add(longs(joined, one -> one));
     }
 
     private void bindBlocks(Parameters parameters, Collection<Block> blocks) throws SQLException {
@@ -105,7 +105,7 @@ public final class EnqueueCall {
             parked[at++] = block.parked();
         }
         parameters
-                .add(step.partition())
+                .add(checkpoint.partition())
                 .add(longs(blocks, Block::instance))
                 .add(longs(blocks, Block::entityNo))
                 .add(blocks.stream().mapToInt(Block::attempts).toArray())

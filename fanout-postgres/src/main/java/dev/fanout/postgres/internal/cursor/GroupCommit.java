@@ -23,7 +23,7 @@ import java.util.function.ToIntFunction;
  */
 final class GroupCommit<P> {
 
-    private static final int MOST_WEIGHT = 4096;
+    private static final int MAX_WEIGHT = 4096;
 
     /** The outcome for a waiting caller. */
     private enum Turn {
@@ -36,32 +36,32 @@ final class GroupCommit<P> {
 
     /** A queued item. */
     private final class Waiting {
-        private final P piece;
+        private final P item;
         private final CompletableFuture<Turn> turn = new CompletableFuture<>();
 
-        Waiting(P piece) {
-            this.piece = piece;
+        Waiting(P item) {
+            this.item = item;
         }
     }
 
     private final Function<P, String> kind;
     private final ToIntFunction<P> weight;
-    private final Predicate<List<P>> writing;
+    private final Predicate<List<P>> writer;
     private final Set<Waiting> waiting = new LinkedHashSet<>();
-    private boolean atWork;
+    private boolean hasLeader;
 
     /**
      * Creates a group commit.
      *
      * @param kind returns a key that must be unique within a group
      * @param weight returns an item's weight
-     * @param writing writes items in one commit without blocking for long, and records each item's outcome; returns
+     * @param writer writes items in one commit without blocking for long, and records each item's outcome; returns
      *     false if nothing was written
      */
-    GroupCommit(Function<P, String> kind, ToIntFunction<P> weight, Predicate<List<P>> writing) {
+    GroupCommit(Function<P, String> kind, ToIntFunction<P> weight, Predicate<List<P>> writer) {
         this.kind = kind;
         this.weight = weight;
-        this.writing = writing;
+        this.writer = writer;
     }
 
     /**
@@ -69,27 +69,27 @@ final class GroupCommit<P> {
      *
      * @return true if this or another thread has written it, false if the caller must write it alone
      */
-    boolean write(P piece) {
-        Waiting mine = new Waiting(piece);
+    boolean write(P item) {
+        Waiting mine = new Waiting(item);
         Turn turn = isFirst(mine) ? Turn.LEADS : mine.turn.join();
         return (turn == Turn.LEADS ? lead() : turn) == Turn.WRITTEN;
     }
 
     private synchronized boolean isFirst(Waiting mine) {
         waiting.add(mine);
-        boolean first = !atWork;
-        atWork = true;
+        boolean first = !hasLeader;
+        hasLeader = true;
         return first;
     }
 
     /** Writes the next group. The leader's own item is first in the queue. */
     private Turn lead() {
-        List<Waiting> group = take();
+        List<Waiting> group = takeGroup();
         Turn turn = Turn.ALONE;
         try {
-            turn = writing.test(group.stream().map(one -> one.piece).toList()) ? Turn.WRITTEN : Turn.ALONE;
+            turn = writer.test(group.stream().map(one -> one.item).toList()) ? Turn.WRITTEN : Turn.ALONE;
         } finally {
-            handOver();
+            promoteNextLeader();
             for (Waiting other : group.subList(1, group.size())) {
                 other.turn.complete(turn);
             }
@@ -97,17 +97,17 @@ final class GroupCommit<P> {
         return turn;
     }
 
-    private synchronized List<Waiting> take() {
+    private synchronized List<Waiting> takeGroup() {
         List<Waiting> group = new ArrayList<>();
         Set<String> kinds = new HashSet<>();
         int sum = 0;
         for (Iterator<Waiting> each = waiting.iterator(); each.hasNext(); ) {
             Waiting one = each.next();
-            sum += weight.applyAsInt(one.piece);
-            if (sum > MOST_WEIGHT && !group.isEmpty()) {
+            sum += weight.applyAsInt(one.item);
+            if (sum > MAX_WEIGHT && !group.isEmpty()) {
                 break;
             }
-            if (kinds.add(kind.apply(one.piece))) {
+            if (kinds.add(kind.apply(one.item))) {
                 group.add(one);
                 each.remove();
             }
@@ -115,9 +115,9 @@ final class GroupCommit<P> {
         return group;
     }
 
-    private synchronized void handOver() {
-        atWork = !waiting.isEmpty();
-        if (atWork) {
+    private synchronized void promoteNextLeader() {
+        hasLeader = !waiting.isEmpty();
+        if (hasLeader) {
             waiting.iterator().next().turn.complete(Turn.LEADS);
         }
     }

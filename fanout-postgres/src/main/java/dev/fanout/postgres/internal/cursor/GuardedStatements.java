@@ -13,11 +13,11 @@ import java.sql.Statement;
  */
 final class GuardedStatements {
 
-    private final Connection lent;
+    private final Connection guarded;
     private final IdleTimer idleTimer;
 
-    GuardedStatements(Connection lent, IdleTimer idleTimer) {
-        this.lent = lent;
+    GuardedStatements(Connection guarded, IdleTimer idleTimer) {
+        this.guarded = guarded;
         this.idleTimer = idleTimer;
     }
 
@@ -25,13 +25,13 @@ final class GuardedStatements {
         return type.cast(Proxy.newProxyInstance(
                 GuardedStatements.class.getClassLoader(),
                 new Class<?>[] {type},
-                (proxy, method, arguments) -> called(proxy, statement, method, arguments)));
+                (proxy, method, arguments) -> intercept(proxy, statement, method, arguments)));
     }
 
-    private Object called(Object proxy, Statement statement, Method method, Object[] arguments) throws Throwable {
+    private Object intercept(Object proxy, Statement statement, Method method, Object[] arguments) throws Throwable {
         String name = method.getName();
         if (name.equals("getConnection")) {
-            return lent;
+            return guarded;
         }
         if (name.equals("equals")) {
             return proxy == arguments[0];
@@ -39,11 +39,11 @@ final class GuardedStatements {
         if (!name.startsWith("execute")) {
             return invoke(statement, method, arguments);
         }
-        idleTimer.begins();
+        idleTimer.statementStarted();
         try {
             return invoke(statement, method, arguments);
         } finally {
-            idleTimer.ends();
+            idleTimer.statementFinished();
         }
     }
 

@@ -12,7 +12,7 @@ final class IdleTimer {
     private final long limit;
     private int running;
     private long since = System.nanoTime();
-    private boolean over;
+    private boolean expired;
 
     /** Starts the timer. {@code limit} is the server's idle-in-transaction timeout. */
     IdleTimer(Duration limit) {
@@ -20,13 +20,13 @@ final class IdleTimer {
     }
 
     /** Records that a statement has started. */
-    synchronized void begins() {
-        over |= left() <= 0;
+    synchronized void statementStarted() {
+        expired |= left() <= 0;
         running++;
     }
 
     /** Records that a statement has finished. */
-    synchronized void ends() {
+    synchronized void statementFinished() {
         running--;
         since = System.nanoTime();
     }
@@ -35,13 +35,13 @@ final class IdleTimer {
      * Returns the remaining idle time, minus a quarter of the limit as a margin for latency and for the caller to
      * abort.
      */
-    synchronized Duration patience() {
+    synchronized Duration remaining() {
         return Duration.ofNanos(left() - limit / 4);
     }
 
     /** Returns whether the limit was ever exceeded. If so, the projection's idleness has ended the transaction. */
-    synchronized boolean isOver() {
-        return over || left() <= 0;
+    synchronized boolean hasExpired() {
+        return expired || left() <= 0;
     }
 
     private long left() {

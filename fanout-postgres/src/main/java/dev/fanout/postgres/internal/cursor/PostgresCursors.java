@@ -60,7 +60,7 @@ public final class PostgresCursors implements Cursors<Connection> {
     private final StoreContext storeContext;
     private final Sessions sessions;
     private final Statements statements;
-    private final CheckpointBatcher usual;
+    private final CheckpointBatcher batcher;
     private final DeliveryPermits deliveryPermits;
     private final @Nullable DeliveryInterceptor interceptor;
 
@@ -77,7 +77,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
         this.statements = storeContext.statements();
-        this.usual = new CheckpointBatcher(storeContext);
+        this.batcher = new CheckpointBatcher(storeContext);
         this.deliveryPermits = new DeliveryPermits(deliveries);
     }
 
@@ -174,8 +174,8 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     @Override
     public void advance(Advance advance) {
-        if (CheckpointBatcher.isUsual(advance)) {
-            usual.write(advance);
+        if (CheckpointBatcher.canBatch(advance)) {
+            batcher.write(advance);
             return;
         }
         if (!advance.forwarded().isEmpty()) {
@@ -191,45 +191,45 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     @Override
     public boolean advance(String child, Delivery<Connection> delivery) throws Exception {
-        deliveryPermits.take(child);
+        deliveryPermits.acquire(child);
         try {
             return sessions.<Boolean, Exception>committing(
                     "delivering", (connection, limit, cancel) -> deliver(connection, limit, cancel, delivery));
-        } catch (Failed failed) {
-            throw failed.asThrown();
-        } catch (Nothing nothing) {
+        } catch (DeliveryFailed deliveryFailed) {
+            throw deliveryFailed.asThrown();
+        } catch (NothingToCommit nothingToCommit) {
             return false;
         } finally {
-            deliveryPermits.end(child);
+            deliveryPermits.release(child);
         }
     }
 
     @Override
     public Duration patience(Connection tx) {
-        return ((GuardedConnection) tx).idleTimer().patience();
+        return ((GuardedConnection) tx).idleTimer().remaining();
     }
 
     private boolean deliver(
             Connection connection, NetworkTimeout limit, BackendCancel cancel, Delivery<Connection> delivery)
             throws Exception {
-        limit.set();
+        limit.useForEngine();
         try (PreparedStatement begin = connection.prepareStatement(statements.get("cursor/begin-delivery"))) {
             Parameters.of(begin).add(storeContext.idleTimeout());
             begin.execute();
         }
-        limit.lend(storeContext.settings().handlerTimeout());
+        limit.useForApplication(storeContext.settings().handlerTimeout());
         IdleTimer idleTimer = new IdleTimer(storeContext.idleLimit());
         if (interceptor == null) {
             writeCheckpoint(
-                    connection, limit, idleTimer, applied(new GuardedConnection(connection, idleTimer), delivery));
+                    connection, limit, idleTimer, runDelivery(new GuardedConnection(connection, idleTimer), delivery));
             return true;
         }
         InterceptedTransaction.Steps steps = new InterceptedTransaction.Steps() {
             private @Nullable Advance advance;
 
             @Override
-            public void work(GuardedConnection tx) throws Failed, Nothing {
-                advance = applied(tx, delivery);
+            public void work(GuardedConnection tx) throws DeliveryFailed, NothingToCommit {
+                advance = runDelivery(tx, delivery);
             }
 
             @Override
@@ -241,24 +241,24 @@ public final class PostgresCursors implements Cursors<Connection> {
 
             @Override
             public void afterCommit() {
-                limit.lend(storeContext.settings().handlerTimeout());
+                limit.useForApplication(storeContext.settings().handlerTimeout());
             }
         };
         new InterceptedTransaction(connection, idleTimer, steps)
-                .run(interceptor, lost -> judged(lost, true, idleTimer.isOver()));
+                .run(interceptor, lost -> translateFailure(lost, true, idleTimer.hasExpired()));
         return true;
     }
 
     private void writeCheckpoint(Connection connection, NetworkTimeout limit, IdleTimer idleTimer, Advance advance) {
-        boolean isGone = false;
-        boolean isOver = idleTimer.isOver();
+        boolean wasClosed = false;
+        boolean idleExpired = idleTimer.hasExpired();
         try {
-            isGone = connection.isClosed();
-            limit.set();
+            wasClosed = connection.isClosed();
+            limit.useForEngine();
             new AdvanceCall(storeContext, advance)
                     .run(connection, "cursor/end-delivery", List.of(storeContext.idleTimeout()), 1);
         } catch (SQLException e) {
-            throw judged(e, isGone, isOver);
+            throw translateFailure(e, wasClosed, idleExpired);
         }
     }
 
@@ -270,7 +270,7 @@ public final class PostgresCursors implements Cursors<Connection> {
      */
     public void reset(Appends.Work<Connection, ?> reset) throws Exception {
         if (interceptor == null) {
-            sessions.lend("running a transaction", reset);
+            sessions.applicationTransaction("running a transaction", reset);
             return;
         }
         String what = "resetting a projection";
@@ -298,30 +298,31 @@ public final class PostgresCursors implements Cursors<Connection> {
     }
 
     /** Translates a checkpoint failure. A connection lost through the projection's own behaviour is not an outage. */
-    private RuntimeException judged(SQLException failure, boolean isGone, boolean isOver) {
+    private RuntimeException translateFailure(SQLException failure, boolean wasClosed, boolean idleExpired) {
         if (SqlFailures.otherTransaction(failure)) {
             return new FanoutException(
                     "the projection ended the transaction that it was given, by SQL; what it did before that may stay, and is done"
                             + " again: send no COMMIT or ROLLBACK, use savepoints",
                     failure);
         }
-        if (SqlFailures.unavailable(failure) && isOver) {
+        if (SqlFailures.unavailable(failure) && idleExpired) {
             return HandlerTimeoutException.idle(storeContext.idleLimit(), failure);
         }
-        return isGone || SqlFailures.sessionEnded(failure)
+        return wasClosed || SqlFailures.sessionEnded(failure)
                 ? new SqlFailedException("the connection was lost while the projection had it", failure)
                 : SqlFailures.of("delivering", failure);
     }
 
-    private static Advance applied(GuardedConnection lent, Delivery<Connection> delivery) throws Failed, Nothing {
+    private static Advance runDelivery(GuardedConnection guarded, Delivery<Connection> delivery)
+            throws DeliveryFailed, NothingToCommit {
         Advance advance;
         try {
-            advance = delivery.in(lent);
+            advance = delivery.in(guarded);
         } catch (Exception e) {
-            throw new Failed(e);
+            throw new DeliveryFailed(e);
         }
         if (advance == null) {
-            throw new Nothing();
+            throw new NothingToCommit();
         }
         return advance;
     }
@@ -345,11 +346,11 @@ public final class PostgresCursors implements Cursors<Connection> {
     }
 
     /** Wraps a delivery's exception, so that it bypasses the translation of driver exceptions. */
-    private static final class Failed extends Exception {
+    private static final class DeliveryFailed extends Exception {
         private static final long serialVersionUID = 1L;
         private final Exception thrown;
 
-        Failed(Exception thrown) {
+        DeliveryFailed(Exception thrown) {
             super(thrown);
             this.thrown = thrown;
         }
@@ -362,7 +363,7 @@ public final class PostgresCursors implements Cursors<Connection> {
     }
 
     /** Thrown to roll back a delivery that has nothing to commit. */
-    private static final class Nothing extends Exception {
+    private static final class NothingToCommit extends Exception {
         private static final long serialVersionUID = 1L;
     }
 }

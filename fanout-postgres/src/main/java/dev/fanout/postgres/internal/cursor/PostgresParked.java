@@ -103,15 +103,15 @@ public final class PostgresParked implements Parked {
             try (PreparedStatement begin = connection.prepareStatement(statements.get("jdbc/begin-open"))) {
                 begin.execute();
             }
-            long asked = ask(connection, attachment, entity.orElse(null), wish);
-            if (asked > 0) {
-                tell(connection);
+            long requested = storeRequest(connection, attachment, entity.orElse(null), wish);
+            if (requested > 0) {
+                notifyOwners(connection);
             }
-            return asked;
+            return requested;
         });
     }
 
-    private long ask(Connection connection, Attachment attachment, @Nullable EntityRef entity, Wish wish)
+    private long storeRequest(Connection connection, Attachment attachment, @Nullable EntityRef entity, Wish wish)
             throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/ask-parked"))) {
             Parameters.of(statement)
@@ -125,9 +125,9 @@ public final class PostgresParked implements Parked {
         }
     }
 
-    private void tell(Connection connection) throws SQLException {
+    private void notifyOwners(Connection connection) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/notify-asked"))) {
-            Parameters.of(statement).add(storeContext.channelNames(connection).asked());
+            Parameters.of(statement).add(storeContext.channelNames(connection).requests());
             statement.execute();
         }
     }

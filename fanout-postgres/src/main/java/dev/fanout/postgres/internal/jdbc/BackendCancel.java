@@ -47,7 +47,7 @@ public final class BackendCancel {
     }
 
     /** Sends a cancel request if the driver has closed the connection after a timeout or an I/O error. Does not block. */
-    void ifClosed() {
+    void cancelIfClosed() {
         QueryExecutor target = executor;
         if (target != null && target.isClosed()) {
             // If the network is down, the request blocks for the driver's cancelSignalTimeout.

@@ -16,15 +16,15 @@ import org.slf4j.LoggerFactory;
  * allows, which by default is forever. Thread-safe.
  *
  * <p>A timed-out attempt stays blocked in the driver until its socket closes. To limit leaked threads, no new attempt
- * starts while one is blocked. After {@link #WRITTEN_OFF}, which doubles each time up to 8 minutes, the blocked attempt
+ * starts while one is blocked. After {@link #ABANDON_AFTER}, which doubles each time up to 8 minutes, the blocked attempt
  * is abandoned, so that a dead socket cannot prevent reconnection permanently. This never happens if the data source
  * has its own timeouts.
  */
 public final class BoundedConnector {
 
-    static final Duration WRITTEN_OFF = Duration.ofSeconds(8);
+    static final Duration ABANDON_AFTER = Duration.ofSeconds(8);
 
-    private static final Duration LONGEST = Duration.ofMinutes(8);
+    private static final Duration MAX_ABANDON_AFTER = Duration.ofMinutes(8);
 
     private static final Logger LOG = LoggerFactory.getLogger(BoundedConnector.class);
 
@@ -36,8 +36,8 @@ public final class BoundedConnector {
     }
 
     private final String purpose;
-    private @Nullable Attempt hanging;
-    private Duration patience = WRITTEN_OFF;
+    private @Nullable Attempt lastAttempt;
+    private Duration abandonAfter = ABANDON_AFTER;
 
     public BoundedConnector(String purpose) {
         this.purpose = purpose;
@@ -46,7 +46,7 @@ public final class BoundedConnector {
     /** One connection attempt. Closes the connection if it arrives after the caller has timed out. */
     private static final class Attempt implements Runnable {
         private final Source source;
-        private final CompletableFuture<Connection> answer = new CompletableFuture<>();
+        private final CompletableFuture<Connection> result = new CompletableFuture<>();
         private final Thread thread;
         private final long begun = System.nanoTime();
 
@@ -60,49 +60,49 @@ public final class BoundedConnector {
         public void run() {
             try {
                 Connection connection = source.connect();
-                if (!answer.complete(connection)) {
+                if (!result.complete(connection)) {
                     connection.close();
                 }
             } catch (SQLException | RuntimeException | Error failure) {
-                answer.completeExceptionally(failure);
+                result.completeExceptionally(failure);
             }
         }
     }
 
-    public Connection connect(Source source, Duration atMost) throws SQLException {
+    public Connection connect(Source source, Duration timeout) throws SQLException {
         Attempt attempt = begin(source);
         try {
-            attempt.thread.join(atMost.toMillis());
+            attempt.thread.join(timeout.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        attempt.answer.completeExceptionally(new SQLTransientConnectionException(
-                "no connection for " + purpose + " within " + atMost + ": the network or the server does not respond",
+        attempt.result.completeExceptionally(new SQLTransientConnectionException(
+                "no connection for " + purpose + " within " + timeout + ": the network or the server does not respond",
                 "08001"));
-        return answer(attempt);
+        return awaitResult(attempt);
     }
 
     private synchronized Attempt begin(Source source) throws SQLException {
-        Attempt last = hanging;
+        Attempt last = lastAttempt;
         if (last == null || !last.thread.isAlive()) {
-            patience = WRITTEN_OFF;
-        } else if (System.nanoTime() - last.begun < patience.toNanos()) {
+            abandonAfter = ABANDON_AFTER;
+        } else if (System.nanoTime() - last.begun < abandonAfter.toNanos()) {
             throw new SQLTransientConnectionException(
                     "the last attempt to connect for " + purpose + " still hangs in the driver", "08001");
         } else {
-            LOG.debug("an attempt to connect hangs for {} and is abandoned. purpose={}", patience, purpose);
-            Duration doubled = patience.multipliedBy(2);
-            patience = doubled.compareTo(LONGEST) < 0 ? doubled : LONGEST;
+            LOG.debug("an attempt to connect hangs for {} and is abandoned. purpose={}", abandonAfter, purpose);
+            Duration doubled = abandonAfter.multipliedBy(2);
+            abandonAfter = doubled.compareTo(MAX_ABANDON_AFTER) < 0 ? doubled : MAX_ABANDON_AFTER;
         }
         Attempt next = new Attempt(source, purpose);
-        hanging = next;
+        lastAttempt = next;
         next.thread.start();
         return next;
     }
 
-    private static Connection answer(Attempt attempt) throws SQLException {
+    private static Connection awaitResult(Attempt attempt) throws SQLException {
         try {
-            return attempt.answer.get();
+            return attempt.result.get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new SQLTransientConnectionException("interrupted while connecting", "08001", e);

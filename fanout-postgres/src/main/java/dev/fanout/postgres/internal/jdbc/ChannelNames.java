@@ -21,13 +21,13 @@ import java.util.HexFormat;
 public record ChannelNames(String database, SchemaName schema) {
 
     /** Returns the key of the advisory lock that a lane's relay holds while it is awake. */
-    public long key(int lane) {
+    public long wakeLockKey(int lane) {
         return hash("lane/" + lane);
     }
 
     /** Returns the channel on which appends wake a lane's sleeping relay. */
     public String appended(int lane) {
-        return channel("appended", key(lane));
+        return channel("appended", wakeLockKey(lane));
     }
 
     /** Returns the channel on which relays announce new log records to other nodes. */
@@ -41,17 +41,17 @@ public record ChannelNames(String database, SchemaName schema) {
     }
 
     /** Returns the channel that notifies partition owners of requests, such as requeueing parked events. */
-    public String asked() {
+    public String requests() {
         return channel("asked", hash("asked"));
     }
 
     /** Returns the channel on which {@code awaitApplied} callers notify a child's owners. */
-    public String called() {
+    public String awaitRequests() {
         return channel("called", hash("called"));
     }
 
     /** Returns the channel on which owners reply to {@code awaitApplied} callers. */
-    public String answered() {
+    public String awaitReplies() {
         return channel("answered", hash("answered"));
     }
 

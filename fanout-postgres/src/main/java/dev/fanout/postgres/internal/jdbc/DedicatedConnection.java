@@ -84,7 +84,7 @@ public final class DedicatedConnection implements AutoCloseable {
         try {
             return step.on(connection);
         } catch (SQLException | RuntimeException e) {
-            cancel.ifClosed();
+            cancel.cancelIfClosed();
             discard();
             throw e;
         }

@@ -34,9 +34,9 @@ public final class DirectConnections {
     private static final Logger LOG = LoggerFactory.getLogger(DirectConnections.class);
 
     /** The login timeout, unless the connection's network timeout is shorter. */
-    private static final Duration LOGIN = Duration.ofSeconds(5);
+    private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(5);
 
-    private final Map<String, BoundedConnector> attempts = new ConcurrentHashMap<>();
+    private final Map<String, BoundedConnector> connectors = new ConcurrentHashMap<>();
     private final @Nullable DataSource direct;
     private final @Nullable HikariDataSource pool;
 
@@ -77,18 +77,19 @@ public final class DirectConnections {
      * Opens a connection in autocommit mode. The caller closes it.
      *
      * @param purpose the label for {@code application_name}
-     * @param silence the network timeout; also limits the login, which takes at most five seconds
+     * @param networkTimeout the network timeout; also limits the login, which takes at most five seconds
      * @return the connection, or empty if there is no source of direct connections
      * @throws dev.fanout.StoreUnavailableException if the database is unreachable
      */
-    public Optional<Connection> open(String purpose, Duration silence) {
+    public Optional<Connection> open(String purpose, Duration networkTimeout) {
         if (!available()) {
             return Optional.empty();
         }
         try {
-            BoundedConnector mine = attempts.computeIfAbsent(purpose, BoundedConnector::new);
-            Connection opened = mine.connect(this::connect, silence.compareTo(LOGIN) < 0 ? silence : LOGIN);
-            prepare(opened, purpose, silence);
+            BoundedConnector connector = connectors.computeIfAbsent(purpose, BoundedConnector::new);
+            Connection opened = connector.connect(
+                    this::connect, networkTimeout.compareTo(LOGIN_TIMEOUT) < 0 ? networkTimeout : LOGIN_TIMEOUT);
+            prepare(opened, purpose, networkTimeout);
             return Optional.of(opened);
         } catch (SQLException e) {
             throw SqlFailures.of("connecting for " + purpose, e);
@@ -97,13 +98,13 @@ public final class DirectConnections {
 
     private Connection connect() throws SQLException {
         return direct != null
-                ? LoginTimeouts.likeDirect(direct).getConnection()
+                ? LoginTimeouts.forDirect(direct).getConnection()
                 : connectLike(Objects.requireNonNull(pool));
     }
 
     private static Connection connectLike(HikariDataSource pool) throws SQLException {
         PoolCredentials login = PoolCredentials.of(pool);
-        DataSource source = LoginTimeouts.likePooled(pool, source(pool), login);
+        DataSource source = LoginTimeouts.forPool(pool, source(pool), login);
         Connection connection =
                 login.user() == null ? source.getConnection() : source.getConnection(login.user(), login.password());
         String init = pool.getConnectionInitSql();
@@ -126,11 +127,11 @@ public final class DirectConnections {
         return ((HikariPool) pool.getHikariPoolMXBean()).getUnwrappedDataSource();
     }
 
-    private static void prepare(Connection connection, String purpose, Duration silence) throws SQLException {
+    private static void prepare(Connection connection, String purpose, Duration networkTimeout) throws SQLException {
         try {
-            StandbyGuard.refuse(connection);
+            StandbyGuard.requirePrimary(connection);
             connection.setAutoCommit(true);
-            connection.setNetworkTimeout(Runnable::run, Math.toIntExact(silence.toMillis()));
+            connection.setNetworkTimeout(Runnable::run, Math.toIntExact(networkTimeout.toMillis()));
             // The driver sends a session-level SET, which would stay on a pooler's shared session.
             if (!PoolerDetector.isProxied(connection)) {
                 connection.setClientInfo("ApplicationName", "fanout " + purpose);
@@ -141,11 +142,11 @@ public final class DirectConnections {
         }
     }
 
-    private static void close(Connection connection, SQLException because) {
+    private static void close(Connection connection, SQLException cause) {
         try {
             connection.close();
         } catch (SQLException e) {
-            because.addSuppressed(e);
+            cause.addSuppressed(e);
         }
     }
 

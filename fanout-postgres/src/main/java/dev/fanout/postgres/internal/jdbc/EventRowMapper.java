@@ -51,7 +51,7 @@ public final class EventRowMapper {
                 row.getObject(at + 5, UUID.class),
                 entity(row, at + 10, entityNo),
                 row.getLong(at + 3),
-                shared(row.getString(at + 6)),
+                intern(row.getString(at + 6)),
                 Payload.of(payload, codec),
                 HeaderJson.decode(row.getString(at + 8)),
                 instant(row.getLong(at + 9)),
@@ -65,13 +65,13 @@ public final class EventRowMapper {
     private EntityRef entity(ResultSet row, int at, long entityNo) throws SQLException {
         EntityRef known = entities.get(entityNo);
         if (known == null) {
-            known = new EntityRef(shared(row.getString(at)), shared(row.getString(at + 1)), row.getString(at + 2));
+            known = new EntityRef(intern(row.getString(at)), intern(row.getString(at + 1)), row.getString(at + 2));
             entities.put(entityNo, known);
         }
         return known;
     }
 
-    private String shared(String text) {
+    private String intern(String text) {
         String known = types.putIfAbsent(text, text);
         return known == null ? text : known;
     }

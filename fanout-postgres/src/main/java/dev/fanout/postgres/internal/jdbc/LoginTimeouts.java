@@ -24,7 +24,7 @@ final class LoginTimeouts {
 
     private LoginTimeouts() {}
 
-    static DataSource likeDirect(DataSource source) throws SQLException {
+    static DataSource forDirect(DataSource source) throws SQLException {
         // MUST match the exact class: a subclass may have behaviour that a copy would lose, such as fetching a
         // password.
         return source.getClass() == PGSimpleDataSource.class ? copy((PGSimpleDataSource) source) : source;
@@ -43,10 +43,10 @@ final class LoginTimeouts {
     }
 
     /** Returns the pool's underlying data source, or a copy of it with timeouts. */
-    static DataSource likePooled(HikariDataSource pool, DataSource source, PoolCredentials login) throws SQLException {
+    static DataSource forPool(HikariDataSource pool, DataSource source, PoolCredentials login) throws SQLException {
         @Nullable String url = pool.getJdbcUrl();
         if (!(source instanceof DriverDataSource) || url == null || !url.startsWith("jdbc:postgresql:")) {
-            return likeDirect(source);
+            return forDirect(source);
         }
         Properties properties = new Properties();
         // The driver silently ignores a property whose value is not a String.

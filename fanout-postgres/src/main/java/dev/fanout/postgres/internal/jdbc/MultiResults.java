@@ -24,8 +24,8 @@ public final class MultiResults {
     }
 
     /** Advances by the given number of results. */
-    public MultiResults skip(int answers) throws SQLException {
-        for (int i = 0; i < answers; i++) {
+    public MultiResults skip(int count) throws SQLException {
+        for (int i = 0; i < count; i++) {
             rows = statement.getMoreResults();
         }
         return this;
@@ -41,9 +41,9 @@ public final class MultiResults {
 
     /** Returns the current result, which must be a single number. */
     public long number() throws SQLException {
-        try (ResultSet answer = rows()) {
-            answer.next();
-            return answer.getLong(1);
+        try (ResultSet result = rows()) {
+            result.next();
+            return result.getLong(1);
         }
     }
 
@@ -54,8 +54,8 @@ public final class MultiResults {
 
     /** Returns whether the current result has a row. */
     public boolean any() throws SQLException {
-        try (ResultSet answer = rows()) {
-            return answer.next();
+        try (ResultSet result = rows()) {
+            return result.next();
         }
     }
 

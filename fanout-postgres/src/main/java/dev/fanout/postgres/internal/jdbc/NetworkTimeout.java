@@ -25,7 +25,7 @@ public final class NetworkTimeout {
     private final Connection connection;
     private final int limit;
     private final DriverOptions options;
-    private @Nullable Integer before;
+    private @Nullable Integer original;
 
     NetworkTimeout(Connection connection, Duration limit) throws SQLException {
         this.connection = connection;
@@ -38,7 +38,7 @@ public final class NetworkTimeout {
     }
 
     /** Applies the engine's timeout and driver options to subsequent statements. */
-    public void set() {
+    public void useForEngine() {
         options.suspend();
         limitTo(limit);
     }
@@ -47,19 +47,19 @@ public final class NetworkTimeout {
      * Prepares the connection for application code that may run for {@code most}, and uses that as the timeout. An
      * interrupt does not end a socket read, so the thread could otherwise block forever.
      */
-    public void lend(Duration most) {
+    public void useForApplication(Duration timeout) {
         options.restore();
-        limitTo((int) Math.min(Math.max(1, most.toMillis()), Integer.MAX_VALUE));
+        limitTo((int) Math.min(Math.max(1, timeout.toMillis()), Integer.MAX_VALUE));
     }
 
     private void limitTo(int millis) {
         try {
-            Integer known = before;
+            Integer known = original;
             int found = known != null ? known : connection.getNetworkTimeout();
             boolean shorter = found != 0 && found <= millis;
             if (!shorter || known != null) {
                 connection.setNetworkTimeout(Runnable::run, shorter ? found : millis);
-                before = found;
+                original = found;
             }
         } catch (SQLException | RuntimeException | AbstractMethodError refused) {
             LOG.debug("the connection rejects a network timeout, so only the pool's timeout applies", refused);
@@ -67,11 +67,11 @@ public final class NetworkTimeout {
     }
 
     /** Restores the original timeout and driver options. Ignores a broken connection. */
-    void lift() {
+    void restore() {
         options.restore();
-        Integer found = before;
+        Integer found = original;
         if (found != null) {
-            before = null;
+            original = null;
             try {
                 connection.setNetworkTimeout(Runnable::run, found);
             } catch (SQLException | RuntimeException broken) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class Parameters {
 
     private final PreparedStatement statement;
-    private int set;
+    private int bound;
 
     private Parameters(PreparedStatement statement) {
         this.statement = statement;
@@ -22,22 +22,22 @@ public final class Parameters {
     }
 
     public Parameters add(int value) throws SQLException {
-        statement.setInt(++set, value);
+        statement.setInt(++bound, value);
         return this;
     }
 
     public Parameters add(long value) throws SQLException {
-        statement.setLong(++set, value);
+        statement.setLong(++bound, value);
         return this;
     }
 
     public Parameters add(boolean value) throws SQLException {
-        statement.setBoolean(++set, value);
+        statement.setBoolean(++bound, value);
         return this;
     }
 
     public Parameters add(@Nullable String value) throws SQLException {
-        statement.setString(++set, value);
+        statement.setString(++bound, value);
         return this;
     }
 
@@ -58,37 +58,37 @@ public final class Parameters {
     }
 
     Parameters add(@Nullable UUID value) throws SQLException {
-        statement.setObject(++set, value, Types.OTHER);
+        statement.setObject(++bound, value, Types.OTHER);
         return this;
     }
 
     public Parameters add(int[] value) throws SQLException {
-        statement.setObject(++set, value);
+        statement.setObject(++bound, value);
         return this;
     }
 
     public Parameters add(String[] value) throws SQLException {
-        statement.setObject(++set, value);
+        statement.setObject(++bound, value);
         return this;
     }
 
     public Parameters add(boolean[] value) throws SQLException {
-        statement.setObject(++set, value);
+        statement.setObject(++bound, value);
         return this;
     }
 
     /** Returns the index of the next parameter, for code that binds it directly. */
-    public int next() {
-        return set + 1;
+    public int nextIndex() {
+        return bound + 1;
     }
 
     /** Skips parameters that the caller has bound directly. */
-    public void passed(int count) {
-        set += count;
+    public void skip(int count) {
+        bound += count;
     }
 
     public Parameters add(long[] value) throws SQLException {
-        statement.setObject(++set, value);
+        statement.setObject(++bound, value);
         return this;
     }
 }

@@ -29,9 +29,9 @@ public final class PipelinedTransactions {
          * Sends the statements and reads their results.
          *
          * @param opening the name of the statement that MUST come first
-         * @param answers the number of results that the opening statement returns
+         * @param openingResults the number of results that the opening statement returns
          */
-        R on(Connection connection, String opening, int answers) throws SQLException;
+        R on(Connection connection, String opening, int openingResults) throws SQLException;
     }
 
     private final Sessions sessions;
@@ -42,7 +42,10 @@ public final class PipelinedTransactions {
     }
 
     public <R> R run(String what, Lease lease, Step<R> step) {
-        return run(what, (connection, opening, answers) -> judged(lease, () -> step.on(connection, opening, answers)));
+        return run(
+                what,
+                (connection, opening, openingResults) ->
+                        translateFailures(lease, () -> step.on(connection, opening, openingResults)));
     }
 
     /** Runs a step that needs no lease. */
@@ -50,7 +53,7 @@ public final class PipelinedTransactions {
         if (!explicit) {
             try {
                 return sessions.autocommit(what, connection -> implicit(step, connection));
-            } catch (OtherDefaults refused) {
+            } catch (UnsuitableDefaults refused) {
                 explicit = true;
             }
         }
@@ -61,21 +64,21 @@ public final class PipelinedTransactions {
         try {
             return step.on(connection, "jdbc/begin-step", 1);
         } catch (SQLException e) {
-            if (SqlFailures.otherDefaults(e)) {
-                throw new OtherDefaults(e);
+            if (SqlFailures.unsuitableDefaults(e)) {
+                throw new UnsuitableDefaults(e);
             }
             throw e;
         }
     }
 
-    private static <R> R judged(Lease lease, Sent<R> step) throws SQLException {
+    private static <R> R translateFailures(Lease lease, SqlCall<R> step) throws SQLException {
         try {
-            return step.answer();
+            return step.call();
         } catch (SQLException e) {
             if (SqlFailures.fenced(e)) {
                 throw new FencedException(lease);
             }
-            if (SqlFailures.forgotten(e)) {
+            if (SqlFailures.lostCommits(e)) {
                 throw new ForgottenException(String.valueOf(e.getMessage()));
             }
             throw SqlFailures.ofReading("reading the result for " + lease.resource(), e);
@@ -83,16 +86,16 @@ public final class PipelinedTransactions {
     }
 
     @FunctionalInterface
-    private interface Sent<R> {
-        R answer() throws SQLException;
+    private interface SqlCall<R> {
+        R call() throws SQLException;
     }
 
     /** Signals that the session's defaults are unsuitable for an implicit transaction. */
-    private static final class OtherDefaults extends RuntimeException {
+    private static final class UnsuitableDefaults extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
 
-        private OtherDefaults(SQLException refusal) {
+        private UnsuitableDefaults(SQLException refusal) {
             super(refusal);
         }
     }

@@ -16,7 +16,7 @@ public final class Privileges {
     }
 
     /** Converts an SQL failure to a {@link StartRefusedException}. Returns outages and other failures unchanged. */
-    public static FanoutException orElse(StoreContext storeContext, String role, FanoutException failure) {
+    public static FanoutException toStartFailure(StoreContext storeContext, String role, FanoutException failure) {
         if (!(failure.getCause() instanceof SQLException sql) || SqlFailures.unavailable(sql)) {
             return failure;
         }

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 /** Records the time of the last successful poll of each lane by this store's relays. Thread-safe. */
 public final class RelayPollTimes {
 
-    private final AtomicReferenceArray<@Nullable Long> looks = new AtomicReferenceArray<>(Limits.LANES);
+    private final AtomicReferenceArray<@Nullable Long> lastPolls = new AtomicReferenceArray<>(Limits.LANES);
 
-    public void looked(int lane) {
-        looks.set(lane, System.nanoTime());
+    public void recordPoll(int lane) {
+        lastPolls.set(lane, System.nanoTime());
     }
 
     /** Returns the microseconds since each lane's last poll, or null for a lane that was never polled. */
@@ -20,8 +20,8 @@ public final class RelayPollTimes {
         long now = System.nanoTime();
         @Nullable Long[] ages = new @Nullable Long[Limits.LANES];
         for (int lane = 0; lane < ages.length; lane++) {
-            Long look = looks.get(lane);
-            ages[lane] = look == null ? null : TimeUnit.NANOSECONDS.toMicros(now - look);
+            Long lastPoll = lastPolls.get(lane);
+            ages[lane] = lastPoll == null ? null : TimeUnit.NANOSECONDS.toMicros(now - lastPoll);
         }
         return ages;
     }

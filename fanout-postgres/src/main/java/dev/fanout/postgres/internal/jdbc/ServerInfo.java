@@ -11,7 +11,7 @@ import java.sql.SQLException;
  * Describes the server and the session's role at startup.
  *
  * @param version the numeric server version, such as 170011
- * @param shown the server version for display
+ * @param displayVersion the server version for display
  * @param readOnly whether sessions are read-only
  * @param role the role that statements run as
  * @param hasSchema whether the schema exists
@@ -20,14 +20,14 @@ import java.sql.SQLException;
  */
 public record ServerInfo(
         int version,
-        String shown,
+        String displayVersion,
         boolean readOnly,
         String role,
         boolean hasSchema,
         boolean mayUse,
         boolean hasHistory) {
 
-    private static final int OLDEST = 150_000;
+    private static final int MIN_VERSION = 150_000;
 
     public static ServerInfo read(StoreContext storeContext) {
         return storeContext.sessions().autocommit("checking the server", connection -> {
@@ -37,8 +37,8 @@ public record ServerInfo(
     }
 
     private static ServerInfo read(Connection connection, String sql) throws SQLException {
-        try (PreparedStatement ask = connection.prepareStatement(sql);
-                ResultSet row = ask.executeQuery()) {
+        try (PreparedStatement query = connection.prepareStatement(sql);
+                ResultSet row = query.executeQuery()) {
             row.next();
             refuseUnsupportedSettings(connection, row);
             return new ServerInfo(
@@ -74,8 +74,9 @@ public record ServerInfo(
      * @throws StartRefusedException if the server is too old or read-only
      */
     public ServerInfo check() {
-        if (version < OLDEST) {
-            throw new StartRefusedException("PostgreSQL " + shown + " is older than 15, the oldest supported: upgrade");
+        if (version < MIN_VERSION) {
+            throw new StartRefusedException(
+                    "PostgreSQL " + displayVersion + " is older than 15, the oldest supported: upgrade");
         }
         if (readOnly) {
             throw new StartRefusedException("sessions of role " + role + " are read-only, and a store writes:"

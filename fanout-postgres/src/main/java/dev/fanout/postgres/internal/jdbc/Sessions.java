@@ -23,15 +23,15 @@ public final class Sessions {
     private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
 
     /** The timeout for table scans: longer than any scan, but finite in case the network fails. */
-    private static final Duration PATIENCE = Duration.ofHours(1);
+    private static final Duration LONG_TIMEOUT = Duration.ofHours(1);
 
     private final ConnectionSource source;
-    private final Supplier<Duration> answer;
+    private final Supplier<Duration> networkTimeout;
 
     /** Creates the sessions. {@code answer} supplies the network timeout for the engine's statements. */
-    public Sessions(DataSource pool, Statements statements, Supplier<Duration> answer) {
+    public Sessions(DataSource pool, Statements statements, Supplier<Duration> networkTimeout) {
         this.source = new ConnectionSource(pool, statements);
-        this.answer = answer;
+        this.networkTimeout = networkTimeout;
     }
 
     /** Borrows a connection that is outside any transaction of the application. The caller closes it. */
@@ -70,21 +70,21 @@ public final class Sessions {
      * @param what the operation, for error messages, such as "reading the log"
      */
     public <R, X extends Exception> R autocommit(String what, Step<R, X> step) throws X {
-        return autocommit(what, answer.get(), step);
+        return autocommit(what, networkTimeout.get(), step);
     }
 
     /** Runs a step in autocommit mode with a one-hour timeout, for administrative calls that scan whole tables. */
-    public <R, X extends Exception> R patiently(String what, Step<R, X> step) throws X {
-        return autocommit(what, PATIENCE, step);
+    public <R, X extends Exception> R withLongTimeout(String what, Step<R, X> step) throws X {
+        return autocommit(what, LONG_TIMEOUT, step);
     }
 
-    private <R, X extends Exception> R autocommit(String what, Duration longest, Step<R, X> step) throws X {
+    private <R, X extends Exception> R autocommit(String what, Duration timeout, Step<R, X> step) throws X {
         try (Connection connection = source.borrow()) {
-            StandbyGuard.refuse(connection);
-            NetworkTimeout limit = new NetworkTimeout(connection, longest);
+            StandbyGuard.requirePrimary(connection);
+            NetworkTimeout limit = new NetworkTimeout(connection, timeout);
             BackendCancel cancel = new BackendCancel(connection);
             boolean before = connection.getAutoCommit();
-            limit.set();
+            limit.useForEngine();
             try {
                 boolean implicit = limit.options().sendsChainsAtomically();
                 connection.setAutoCommit(implicit);
@@ -92,8 +92,8 @@ public final class Sessions {
                 return implicit ? step.on(planned) : committed(planned, step);
             } finally {
                 restore(connection, before);
-                limit.lift();
-                cancel.ifClosed();
+                limit.restore();
+                cancel.cancelIfClosed();
             }
         } catch (SQLException e) {
             throw SqlFailures.of(what, e);
@@ -117,8 +117,8 @@ public final class Sessions {
      * begin-engine.sql}.
      */
     public <R, X extends Exception> R transaction(String what, Step<R, X> step) throws X {
-        return this.<R, X>shared(what, (connection, limit) -> {
-            limit.set();
+        return this.<R, X>sharedTransaction(what, (connection, limit) -> {
+            limit.useForEngine();
             R result = step.on(PlannerSettings.on(connection));
             // Committed here, as part of the step, so that a commit that times out is cancelled too.
             connection.commit();
@@ -130,20 +130,20 @@ public final class Sessions {
      * Runs a transaction that includes application code, which may be slow. The step manages the network timeout, and
      * its last setting also applies to the commit.
      */
-    public <R, X extends Exception> R shared(String what, SharedStep<R, X> step) throws X {
+    public <R, X extends Exception> R sharedTransaction(String what, SharedStep<R, X> step) throws X {
         return this.<R, X>committing(what, (connection, limit, cancel) -> step.on(connection, limit));
     }
 
-    /** Like {@link #shared(String, SharedStep)}, for a step that may commit by itself. */
+    /** Like {@link #sharedTransaction(String, SharedStep)}, for a step that may commit by itself. */
     public <R, X extends Exception> R committing(String what, CommittingStep<R, X> step) throws X {
-        return shared(what, source::borrow, step);
+        return sharedTransaction(what, source::borrow, step);
     }
 
-    private <R, X extends Exception> R shared(String what, BoundedConnector.Source from, CommittingStep<R, X> step)
-            throws X {
+    private <R, X extends Exception> R sharedTransaction(
+            String what, BoundedConnector.Source from, CommittingStep<R, X> step) throws X {
         try (Connection connection = from.connect()) {
-            StandbyGuard.refuse(connection);
-            NetworkTimeout limit = new NetworkTimeout(connection, answer.get());
+            StandbyGuard.requirePrimary(connection);
+            NetworkTimeout limit = new NetworkTimeout(connection, networkTimeout.get());
             boolean before = connection.getAutoCommit();
             connection.setAutoCommit(false);
             try {
@@ -152,12 +152,12 @@ public final class Sessions {
                 connection.commit();
                 return result;
             } catch (Throwable e) {
-                limit.set();
+                limit.useForEngine();
                 rollback(connection, e);
                 throw e;
             } finally {
                 restore(connection, before);
-                limit.lift();
+                limit.restore();
             }
         } catch (SQLException e) {
             throw SqlFailures.of(what, e);
@@ -170,7 +170,7 @@ public final class Sessions {
         try {
             return step.on(connection, limit, cancel);
         } finally {
-            cancel.ifClosed();
+            cancel.cancelIfClosed();
         }
     }
 
@@ -178,14 +178,15 @@ public final class Sessions {
      * Runs application work in a transaction and commits it. If the work throws, rolls back and rethrows the exception
      * unchanged, even an {@link SQLException}. Only failures to borrow or commit are translated.
      */
-    public <R> R lend(String what, Appends.Work<Connection, R> work) throws Exception {
+    public <R> R applicationTransaction(String what, Appends.Work<Connection, R> work) throws Exception {
         try {
-            return this.<R, RuntimeException>shared(what, source::borrowForApplication, (connection, limit, cancel) -> {
-                R result = carried(work, connection);
-                refuseIfFailed(connection);
-                return result;
-            });
-        } catch (Carried e) {
+            return this.<R, RuntimeException>sharedTransaction(
+                    what, source::borrowForApplication, (connection, limit, cancel) -> {
+                        R result = wrapChecked(work, connection);
+                        refuseIfFailed(connection);
+                        return result;
+                    });
+        } catch (WrappedException e) {
             throw e.thrown;
         }
     }
@@ -205,13 +206,13 @@ public final class Sessions {
         if (connection.isWrapperFor(BaseConnection.class)) {
             return connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.FAILED;
         }
-        return isFailedAsTheServerSays(connection);
+        return probeAborted(connection);
     }
 
     /**
      * Probes with a savepoint if a wrapper hides the driver's connection. {@code isValid} ignores aborted transactions.
      */
-    private static boolean isFailedAsTheServerSays(Connection connection) throws SQLException {
+    private static boolean probeAborted(Connection connection) throws SQLException {
         try {
             connection.setSavepoint();
             return false;
@@ -223,34 +224,34 @@ public final class Sessions {
         }
     }
 
-    private static <R> R carried(Appends.Work<Connection, R> work, Connection connection) {
+    private static <R> R wrapChecked(Appends.Work<Connection, R> work, Connection connection) {
         try {
             return work.in(connection);
         } catch (RuntimeException e) {
             throw e;
         } catch (Exception e) {
-            throw new Carried(e);
+            throw new WrappedException(e);
         }
     }
 
     /** Wraps a checked exception of the application, so that it bypasses the translation of driver exceptions. */
-    private static final class Carried extends RuntimeException {
+    private static final class WrappedException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
 
         private final Exception thrown;
 
-        private Carried(Exception thrown) {
+        private WrappedException(Exception thrown) {
             super(thrown);
             this.thrown = thrown;
         }
     }
 
-    private static void rollback(Connection connection, Throwable because) {
+    private static void rollback(Connection connection, Throwable cause) {
         try {
             connection.rollback();
         } catch (SQLException e) {
-            because.addSuppressed(e);
+            cause.addSuppressed(e);
         }
     }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class SqlFailures {
 
     /** admin_shutdown, crash_shutdown, cannot_connect_now, idle_session_timeout. */
-    private static final Set<String> SERVER_LEAVES = Set.of("57P01", "57P02", "57P03", "57P05");
+    private static final Set<String> SERVER_SHUTDOWN = Set.of("57P01", "57P02", "57P03", "57P05");
 
     /** idle_in_transaction_session_timeout, transaction_timeout: both end the session. */
     private static final Set<String> SESSION_ENDED = Set.of("25P03", "25P04");
@@ -23,9 +23,9 @@ public final class SqlFailures {
     /** read_only_sql_transaction. */
     static final String READ_ONLY = "25006";
 
-    private static final Set<String> TOO_MUCH = Set.of("54000", "53200");
+    private static final Set<String> RESULT_TOO_LARGE = Set.of("54000", "53200");
 
-    private static final int DEEPEST = 10;
+    private static final int MAX_CAUSES = 10;
 
     private SqlFailures() {}
 
@@ -55,7 +55,7 @@ public final class SqlFailures {
     /** Returns the message of the root cause, because pools wrap the server's error. */
     public static String reason(Throwable failure) {
         Throwable deepest = failure;
-        for (int depth = 0; depth < DEEPEST && deepest.getCause() != null; depth++) {
+        for (int depth = 0; depth < MAX_CAUSES && deepest.getCause() != null; depth++) {
             deepest = deepest.getCause();
         }
         return Objects.requireNonNullElse(
@@ -82,7 +82,7 @@ public final class SqlFailures {
         return failure instanceof SQLTransientConnectionException
                 || (state.startsWith("08") && !unreadable(failure))
                 || (state.startsWith("53") && !unreadable(failure))
-                || SERVER_LEAVES.contains(state)
+                || SERVER_SHUTDOWN.contains(state)
                 || SESSION_ENDED.contains(state);
     }
 
@@ -91,7 +91,7 @@ public final class SqlFailures {
      * (out_of_memory). A smaller read may succeed.
      */
     static boolean unreadable(SQLException failure) {
-        return TOO_MUCH.contains(state(failure)) || exceedsResultBuffer(failure);
+        return RESULT_TOO_LARGE.contains(state(failure)) || exceedsResultBuffer(failure);
     }
 
     /** The driver reports this limit as a communication error, so only the option's name in the message identifies it. */
@@ -133,14 +133,14 @@ public final class SqlFailures {
     }
 
     /** Returns whether a write was rejected because the database has lost commits. */
-    static boolean forgotten(SQLException failure) {
+    static boolean lostCommits(SQLException failure) {
         return state(failure).equals("FO003");
     }
 
     /**
      * Returns whether an implicit transaction was rejected because of the session's isolation or read-only default.
      */
-    static boolean otherDefaults(SQLException failure) {
+    static boolean unsuitableDefaults(SQLException failure) {
         return state(failure).equals("FO004");
     }
 

@@ -16,22 +16,22 @@ public final class StandbyGuard {
     public static final String REFUSED = "the server is a standby (in recovery), and a store needs the primary:"
             + " connect there, with targetServerType=primary where the URL names several hosts";
 
-    private static final Duration ANSWER = Duration.ofSeconds(5);
+    private static final Duration VALIDATION_TIMEOUT = Duration.ofSeconds(5);
 
     private StandbyGuard() {}
 
     /** Throws a transient connection exception if the server is a standby. */
-    public static void refuse(Connection connection) throws SQLException {
+    public static void requirePrimary(Connection connection) throws SQLException {
         // The cached status may predate a promotion. The round trip of isValid refreshes it.
-        if (isReported(connection)
-                && connection.isValid(Math.toIntExact(ANSWER.toSeconds()))
-                && isReported(connection)) {
+        if (isStandby(connection)
+                && connection.isValid(Math.toIntExact(VALIDATION_TIMEOUT.toSeconds()))
+                && isStandby(connection)) {
             throw new SQLTransientConnectionException(REFUSED, SqlFailures.READ_ONLY);
         }
     }
 
     /** Returns whether the server last reported being a standby, without a round trip. False for a lost connection. */
-    public static boolean isReported(Connection connection) {
+    public static boolean isStandby(Connection connection) {
         try {
             return connection.isWrapperFor(PGConnection.class)
                     && "on".equals(connection.unwrap(PGConnection.class).getParameterStatus("in_hot_standby"));

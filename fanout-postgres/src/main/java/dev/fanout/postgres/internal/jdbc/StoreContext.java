@@ -32,7 +32,7 @@ public final class StoreContext {
 
     private final RelayPollTimes relayPollTimes = new RelayPollTimes();
     private final AtomicInteger highestIncarnation = new AtomicInteger();
-    private volatile @Nullable Backend listening;
+    private volatile @Nullable Backend listenerBackend;
 
     /** Identifies a server process. Includes the start time, because pids are reused. */
     public record Backend(int pid, OffsetDateTime start) {}
@@ -43,7 +43,7 @@ public final class StoreContext {
     public StoreContext(SchemaName schema, DataSource pool, DirectConnections direct) {
         this.schema = schema;
         this.statements = new Statements(schema);
-        this.sessions = new Sessions(pool, statements, this::answer);
+        this.sessions = new Sessions(pool, statements, this::networkTimeout);
         this.direct = direct;
     }
 
@@ -94,7 +94,7 @@ public final class StoreContext {
     /**
      * Returns the network timeout for the engine's statements: the lease length, after which the lease is lost anyway.
      */
-    private Duration answer() {
+    private Duration networkTimeout() {
         Declaration known = declaration;
         return known == null
                 ? Settings.defaults().leaseLength()
@@ -126,8 +126,8 @@ public final class StoreContext {
     }
 
     /** Records the listener's backend, or null while the listener is disconnected. */
-    public void listensOn(@Nullable Backend backend) {
-        listening = backend;
+    public void setListenerBackend(@Nullable Backend backend) {
+        listenerBackend = backend;
     }
 
     /** The highest incarnation that this process has seen. A restore can roll the stored one back below it. */
@@ -140,8 +140,8 @@ public final class StoreContext {
         return relayPollTimes;
     }
 
-    public @Nullable Backend listening() {
-        return listening;
+    public @Nullable Backend listenerBackend() {
+        return listenerBackend;
     }
 
     public AppendWake appendWake(Connection connection, int lane) throws SQLException {
@@ -149,7 +149,7 @@ public final class StoreContext {
         if (known.isEmpty()) {
             ChannelNames names = channelNames(connection);
             known = IntStream.range(0, Limits.LANES)
-                    .mapToObj(each -> new AppendWake(names.key(each), names.appended(each)))
+                    .mapToObj(each -> new AppendWake(names.wakeLockKey(each), names.appended(each)))
                     .toList();
             appendWakes = known;
         }
@@ -157,10 +157,10 @@ public final class StoreContext {
     }
 
     private String currentDatabase(Connection connection) throws SQLException {
-        try (PreparedStatement ask = connection.prepareStatement(statements.get("jdbc/read-database"));
-                ResultSet answer = ask.executeQuery()) {
-            answer.next();
-            return answer.getString(1);
+        try (PreparedStatement query = connection.prepareStatement(statements.get("jdbc/read-database"));
+                ResultSet row = query.executeQuery()) {
+            row.next();
+            return row.getString(1);
         }
     }
 }

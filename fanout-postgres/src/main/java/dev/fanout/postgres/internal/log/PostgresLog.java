@@ -37,43 +37,45 @@ public final class PostgresLog implements Log {
                 .autocommit(
                         "reading the log",
                         connection -> delay.isZero()
-                                ? all(connection, partition, from, limit, bytes)
-                                : due(connection, partition, from, limit, bytes, delay));
+                                ? readAll(connection, partition, from, limit, bytes)
+                                : readDue(connection, partition, from, limit, bytes, delay));
     }
 
-    private Slab all(Connection connection, StreamPartition partition, long from, int limit, long bytes)
+    private Slab readAll(Connection connection, StreamPartition partition, long from, int limit, long bytes)
             throws SQLException {
         String sql = storeContext.statements().chain("jdbc/plan-by-index", "log/read-log");
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            place(Parameters.of(statement), partition, from).add(limit).add(bytes);
+            bindPosition(Parameters.of(statement), partition, from).add(limit).add(bytes);
             try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
-                return slab(rows, false);
+                return readBatch(rows, false);
             }
         } catch (SQLException e) {
             throw SqlFailures.ofReading("reading the log", e);
         }
     }
 
-    private Slab due(Connection connection, StreamPartition partition, long from, int limit, long bytes, Duration delay)
+    private Slab readDue(
+            Connection connection, StreamPartition partition, long from, int limit, long bytes, Duration delay)
             throws SQLException {
         String sql = storeContext.statements().chain("jdbc/plan-by-index", "log/read-due-log");
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             Parameters parameters = Parameters.of(statement).add(EventRowMapper.micros(delay));
-            place(parameters, partition, from).add(limit);
-            place(parameters, partition, from).add(bytes).add(limit);
+            bindPosition(parameters, partition, from).add(limit);
+            bindPosition(parameters, partition, from).add(bytes).add(limit);
             try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
-                return slab(rows, true);
+                return readBatch(rows, true);
             }
         } catch (SQLException e) {
             throw SqlFailures.ofReading("reading the log", e);
         }
     }
 
-    private static Parameters place(Parameters parameters, StreamPartition partition, long from) throws SQLException {
+    private static Parameters bindPosition(Parameters parameters, StreamPartition partition, long from)
+            throws SQLException {
         return parameters.add(partition.stream()).add(partition.partition()).add(from);
     }
 
-    private Slab slab(ResultSet rows, boolean delayed) throws SQLException {
+    private Slab readBatch(ResultSet rows, boolean delayed) throws SQLException {
         EventRowMapper events = new EventRowMapper(storeContext.codec());
         List<LogRecord> records = new ArrayList<>();
         Duration dueIn = null;

@@ -57,35 +57,35 @@ public final class PostgresOutbox implements Outbox {
 
     private final StoreContext storeContext;
     private final Sessions sessions;
-    private final PipelinedTransactions steps;
+    private final PipelinedTransactions transactions;
     private final Statements statements;
     private final TenantSequenceLanes tenantSequenceLanes;
-    private final TenantNotifyDebouncer untold;
+    private final TenantNotifyDebouncer tenantNotifications;
     private final Map<Integer, Integer> unpruned = new ConcurrentHashMap<>();
 
-    public PostgresOutbox(StoreContext storeContext, TenantNotifyDebouncer untold) {
+    public PostgresOutbox(StoreContext storeContext, TenantNotifyDebouncer tenantNotifications) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
-        this.steps = new PipelinedTransactions(sessions);
+        this.transactions = new PipelinedTransactions(sessions);
         this.statements = storeContext.statements();
         this.tenantSequenceLanes = new TenantSequenceLanes(storeContext);
-        this.untold = untold;
+        this.tenantNotifications = tenantNotifications;
     }
 
     @Override
     public Publication publish(Request request) {
-        Frontier looked = request.full() ? Frontier.START : request.frontier();
+        Frontier scanFrom = request.full() ? Frontier.START : request.frontier();
         if (!request.expected()) {
-            Optional<Publication> nothing = probe(request.lane(), looked);
+            Optional<Publication> nothing = probe(request.lane(), scanFrom);
             if (nothing.isPresent()) {
-                storeContext.relayPollTimes().looked(request.lane());
+                storeContext.relayPollTimes().recordPoll(request.lane());
                 return nothing.get();
             }
         }
-        Publication publication = move(request, looked);
-        storeContext.relayPollTimes().looked(request.lane());
+        Publication publication = publishRows(request, scanFrom);
+        storeContext.relayPollTimes().recordPoll(request.lane());
         if (!publication.placed().isEmpty()) {
-            pruneNowAndThen(request.lane());
+            prunePeriodically(request.lane());
         }
         return publication;
     }
@@ -93,14 +93,14 @@ public final class PostgresOutbox implements Outbox {
     /**
      * Returns an empty publication if the outbox has no rows, or {@code Optional.empty()} if there are rows to publish.
      */
-    private Optional<Publication> probe(int lane, Frontier looked) {
+    private Optional<Publication> probe(int lane, Frontier scanFrom) {
         return sessions.autocommit("polling the outbox", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("log/probe-outbox"))) {
                 Parameters.of(statement)
                         .add(lane)
-                        .add(looked.mark())
-                        .add(lows(looked))
-                        .add(highs(looked));
+                        .add(scanFrom.mark())
+                        .add(lows(scanFrom))
+                        .add(highs(scanFrom));
                 try (ResultSet row = statement.executeQuery()) {
                     row.next();
                     return row.getBoolean(1)
@@ -111,41 +111,47 @@ public final class PostgresOutbox implements Outbox {
         });
     }
 
-    private Publication move(Request request, Frontier looked) {
-        boolean numbered = tenantSequenceLanes.isOn(request.lease(), request.lane());
+    private Publication publishRows(Request request, Frontier scanFrom) {
+        boolean numbered = tenantSequenceLanes.isEnabled(request.lease(), request.lane());
         String publish = numbered ? "log/publish-numbered" : "log/publish";
-        Set<String> passedOver = new HashSet<>();
-        Publication publication = steps.run("publishing", request.lease(), (connection, opening, answersOfOpening) -> {
-            String sql = statements.chain(
-                    opening,
-                    "log/demand-tails",
-                    publish,
-                    "log/keep-frontier",
-                    "log/demand-timeline",
-                    "log/demand-origin",
-                    "log/demand-lease");
-            // Readers resume from a tenant sequence number. If a crash reassigned it, they would skip an event.
-            String durably = numbered ? ";\n" + statements.get("jdbc/commit-durably") : "";
-            try (PreparedStatement statement = connection.prepareStatement(sql + durably)) {
-                bind(request, looked, statement);
-                return publication(
-                        MultiResults.of(statement).skip(answersOfOpening + 1).rows(), request, numbered, passedOver);
-            }
-        });
-        untold.add(passedOver);
+        Set<String> suppressedTenants = new HashSet<>();
+        Publication publication =
+                transactions.run("publishing", request.lease(), (connection, opening, openingResults) -> {
+                    String sql = statements.chain(
+                            opening,
+                            "log/demand-tails",
+                            publish,
+                            "log/keep-frontier",
+                            "log/demand-timeline",
+                            "log/demand-origin",
+                            "log/demand-lease");
+                    // Readers resume from a tenant sequence number. If a crash reassigned it, they would skip an event.
+                    String durably = numbered ? ";\n" + statements.get("jdbc/commit-durably") : "";
+                    try (PreparedStatement statement = connection.prepareStatement(sql + durably)) {
+                        bind(request, scanFrom, statement);
+                        return publication(
+                                MultiResults.of(statement)
+                                        .skip(openingResults + 1)
+                                        .rows(),
+                                request,
+                                numbered,
+                                suppressedTenants);
+                    }
+                });
+        tenantNotifications.add(suppressedTenants);
         return publication;
     }
 
-    private void bind(Request request, Frontier looked, PreparedStatement statement) throws SQLException {
+    private void bind(Request request, Frontier scanFrom, PreparedStatement statement) throws SQLException {
         int lane = request.lane();
         // begin-step, begin-engine, and demand-tails
         bindTails(request.tails(), Parameters.of(statement).add(storeContext.idleTimeout()))
                 // publish
                 .add(lane)
-                .add(looked.mark())
+                .add(scanFrom.mark())
                 .add(request.limit())
-                .add(lows(looked))
-                .add(highs(looked))
+                .add(lows(scanFrom))
+                .add(highs(scanFrom))
                 .add(lane)
                 .add(request.limit())
                 .add(request.limit())
@@ -165,7 +171,7 @@ public final class PostgresOutbox implements Outbox {
                 .add(request.lease().token());
     }
 
-    private Publication publication(ResultSet rows, Request request, boolean numbered, Set<String> passedOver)
+    private Publication publication(ResultSet rows, Request request, boolean numbered, Set<String> suppressedTenants)
             throws SQLException {
         EventRowMapper events = new EventRowMapper(storeContext.codec());
         List<Placed> placed = new ArrayList<>();
@@ -181,7 +187,7 @@ public final class PostgresOutbox implements Outbox {
                 long tenantSequence = numbered ? rows.getLong(20) : 0;
                 placed.add(placed(rows, id, events, request.withEvents(), tenantSequence));
                 if (numbered) {
-                    Optional.ofNullable(rows.getString(21)).ifPresent(passedOver::add);
+                    Optional.ofNullable(rows.getString(21)).ifPresent(suppressedTenants::add);
                 }
             }
         }
@@ -198,7 +204,7 @@ public final class PostgresOutbox implements Outbox {
         return new Placed(id, at, row.getLong(6), record);
     }
 
-    private void pruneNowAndThen(int lane) {
+    private void prunePeriodically(int lane) {
         if (unpruned.merge(lane, 1, Integer::sum) < PRUNE_EVERY) {
             return;
         }
@@ -217,7 +223,7 @@ public final class PostgresOutbox implements Outbox {
 
     @Override
     public void keep(Lease lease, int lane, Frontier frontier, Map<StreamPartition, Long> tails) {
-        steps.run("storing a frontier", lease, (connection, opening, answersOfOpening) -> {
+        transactions.run("storing a frontier", lease, (connection, opening, openingResults) -> {
             try (PreparedStatement statement = connection.prepareStatement(
                     statements.chain(opening, "log/demand-tails", "log/store-frontier", "log/demand-lease"))) {
                 Parameters parameters = Parameters.of(statement).add(storeContext.idleTimeout());
@@ -229,20 +235,18 @@ public final class PostgresOutbox implements Outbox {
                         .add(lease.resource())
                         .add(lease.node())
                         .add(lease.token());
-                return MultiResults.of(statement).skip(answersOfOpening + 1).count();
+                return MultiResults.of(statement).skip(openingResults + 1).count();
             }
         });
-        pruneNowAndThen(lane);
+        prunePeriodically(lane);
     }
 
     private static Parameters bindTails(Map<StreamPartition, Long> tails, Parameters parameters) throws SQLException {
-        List<StreamPartition> remembered = List.copyOf(tails.keySet());
+        List<StreamPartition> cached = List.copyOf(tails.keySet());
         return parameters
-                .add(remembered.stream().mapToInt(StreamPartition::stream).toArray())
-                .add(remembered.stream().mapToInt(StreamPartition::partition).toArray())
-                .add(remembered.stream()
-                        .mapToLong(at -> tails.getOrDefault(at, 0L))
-                        .toArray());
+                .add(cached.stream().mapToInt(StreamPartition::stream).toArray())
+                .add(cached.stream().mapToInt(StreamPartition::partition).toArray())
+                .add(cached.stream().mapToLong(at -> tails.getOrDefault(at, 0L)).toArray());
     }
 
     @Override

@@ -20,18 +20,18 @@ import java.time.temporal.ChronoUnit;
 public final class PostgresRetention implements Retention {
 
     /** How many queue delivery rows a batch deletes per record, on average. Later batches delete the rest. */
-    private static final int LINES = 64;
+    private static final int DELIVERIES_PER_RECORD = 64;
 
     private final StoreContext storeContext;
     private final Sessions sessions;
     private final Statements statements;
-    private final PipelinedTransactions steps;
+    private final PipelinedTransactions transactions;
 
     public PostgresRetention(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
         this.statements = storeContext.statements();
-        this.steps = new PipelinedTransactions(sessions);
+        this.transactions = new PipelinedTransactions(sessions);
     }
 
     @Override
@@ -45,18 +45,18 @@ public final class PostgresRetention implements Retention {
 
     @Override
     public Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
-        awaitAttaching(partition, from);
-        return steps.run("removing old records", lease, (connection, opening, answersOfOpening) -> {
+        awaitConcurrentAttach(partition, from);
+        return transactions.run("removing old records", lease, (connection, opening, openingResults) -> {
             String sql = statements.chain(opening, "log/remove-records", "log/prune-delivered", "log/demand-lease");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 bind(lease, partition, from, before, limit, statement);
-                return batch(MultiResults.of(statement).skip(answersOfOpening).rows());
+                return batch(MultiResults.of(statement).skip(openingResults).rows());
             }
         });
     }
 
-    private void awaitAttaching(StreamPartition partition, long from) {
-        steps.run("waiting for a concurrent attach", (connection, opening, answersOfOpening) -> {
+    private void awaitConcurrentAttach(StreamPartition partition, long from) {
+        transactions.run("waiting for a concurrent attach", (connection, opening, openingResults) -> {
             try (PreparedStatement statement =
                     connection.prepareStatement(statements.chain(opening, "log/await-attaching"))) {
                 Parameters.of(statement)
@@ -98,7 +98,7 @@ public final class PostgresRetention implements Retention {
                 .add(slice)
                 .add(stream)
                 .add(stream)
-                .add(limit * LINES)
+                .add(limit * DELIVERIES_PER_RECORD)
                 // demand-lease
                 .add(lease.resource())
                 .add(lease.node())

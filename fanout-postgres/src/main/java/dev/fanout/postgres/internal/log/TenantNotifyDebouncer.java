@@ -21,11 +21,11 @@ import org.slf4j.LoggerFactory;
 public final class TenantNotifyDebouncer {
 
     private static final Logger LOG = LoggerFactory.getLogger(TenantNotifyDebouncer.class);
-    private static final Duration LATER = Duration.ofSeconds(1);
+    private static final Duration DELAY = Duration.ofSeconds(1);
 
     private final StoreContext storeContext;
     private final Platform platform;
-    private final Set<String> untold = new HashSet<>();
+    private final Set<String> pending = new HashSet<>();
 
     public TenantNotifyDebouncer(StoreContext storeContext, Platform platform) {
         this.storeContext = storeContext;
@@ -34,10 +34,10 @@ public final class TenantNotifyDebouncer {
 
     /** Schedules notifications. MUST be called after the publication commits, because receivers query immediately. */
     synchronized void add(Set<String> tenants) {
-        boolean first = untold.isEmpty();
-        if (untold.addAll(tenants) && first) {
+        boolean first = pending.isEmpty();
+        if (pending.addAll(tenants) && first) {
             try {
-                platform.schedule(LATER, () -> platform.execute(this::tell));
+                platform.schedule(DELAY, () -> platform.execute(this::flush));
             } catch (RejectedExecutionException closing) {
                 LOG.debug("the store is closing and will send the pending tenant notifications", closing);
             }
@@ -45,13 +45,13 @@ public final class TenantNotifyDebouncer {
     }
 
     /** Returns whether any notification is pending. */
-    public synchronized boolean any() {
-        return !untold.isEmpty();
+    public synchronized boolean hasPending() {
+        return !pending.isEmpty();
     }
 
     /** Sends all pending notifications. Retries after one second on failure. */
-    public void tell() {
-        Set<String> tenants = take();
+    public void flush() {
+        Set<String> tenants = drain();
         try {
             storeContext.sessions().autocommit("sending tenant notifications", connection -> {
                 try (PreparedStatement statement =
@@ -66,9 +66,9 @@ public final class TenantNotifyDebouncer {
         }
     }
 
-    private synchronized Set<String> take() {
-        Set<String> all = Set.copyOf(untold);
-        untold.clear();
+    private synchronized Set<String> drain() {
+        Set<String> all = Set.copyOf(pending);
+        pending.clear();
         return all;
     }
 }

@@ -20,9 +20,9 @@ final class TenantSequenceLanes {
 
     private final Sessions sessions;
     private final Statements statements;
-    private final Map<Integer, Known> lanes = new ConcurrentHashMap<>();
+    private final Map<Integer, CachedFlag> lanes = new ConcurrentHashMap<>();
 
-    private record Known(Lease lease, boolean numbers) {}
+    private record CachedFlag(Lease lease, boolean enabled) {}
 
     TenantSequenceLanes(StoreContext storeContext) {
         this.sessions = storeContext.sessions();
@@ -30,13 +30,13 @@ final class TenantSequenceLanes {
     }
 
     /** Returns whether the lane has a stream with tenant sequence numbers under this lease. */
-    boolean isOn(Lease lease, int lane) {
-        Known known = lanes.get(lane);
-        if (known == null || !known.lease().equals(lease)) {
-            known = new Known(lease, read(lane));
-            lanes.put(lane, known);
+    boolean isEnabled(Lease lease, int lane) {
+        CachedFlag cachedFlag = lanes.get(lane);
+        if (cachedFlag == null || !cachedFlag.lease().equals(lease)) {
+            cachedFlag = new CachedFlag(lease, read(lane));
+            lanes.put(lane, cachedFlag);
         }
-        return known.numbers();
+        return cachedFlag.enabled();
     }
 
     private boolean read(int lane) {

@@ -22,8 +22,8 @@ final class AwaitPayload {
     }
 
     /** Parses a payload. Returns empty if it is malformed, because any database user can send notifications. */
-    static Optional<Awaited> read(String words) {
-        String[] parts = words.split("/", -1);
+    static Optional<Awaited> read(String payload) {
+        String[] parts = payload.split("/", -1);
         try {
             return parts.length == PARTS
                     ? Optional.of(new Awaited(
@@ -32,7 +32,7 @@ final class AwaitPayload {
                             Long.parseUnsignedLong(parts[2], HEX),
                             Long.parseLong(parts[3])))
                     : Optional.empty();
-        } catch (NumberFormatException notOurs) {
+        } catch (NumberFormatException malformed) {
             return Optional.empty();
         }
     }

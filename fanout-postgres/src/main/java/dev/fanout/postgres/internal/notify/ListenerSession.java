@@ -26,7 +26,7 @@ final class ListenerSession implements AutoCloseable {
     private final Statements statements;
     private final ChannelNames names;
     private final List<String> channels;
-    private long lastAnswer = System.nanoTime();
+    private long lastResponse = System.nanoTime();
 
     ListenerSession(Connection connection, Statements statements, ChannelNames names, List<String> channels)
             throws SQLException {
@@ -56,12 +56,12 @@ final class ListenerSession implements AutoCloseable {
     }
 
     /** A received notification. Most have an empty payload. */
-    record Notice(String channel, String words) {}
+    record Notice(String channel, String payload) {}
 
     /**
      * Returns the distinct notifications received, waiting at most {@code wait} for the first. Zero does not block.
      */
-    List<Notice> heard(Duration wait) throws SQLException {
+    List<Notice> receive(Duration wait) throws SQLException {
         PGNotification[] notifications =
                 wait.isZero() ? driver.getNotifications() : driver.getNotifications(Math.toIntExact(wait.toMillis()));
         if (notifications == null || notifications.length == 0) {
@@ -75,16 +75,16 @@ final class ListenerSession implements AutoCloseable {
 
     boolean tryLock(int lane) throws SQLException {
         try (PreparedStatement statement = prepare("notify/try-wake-lock")) {
-            statement.setLong(1, names.key(lane));
-            return answer(statement) == 1;
+            statement.setLong(1, names.wakeLockKey(lane));
+            return queryLong(statement) == 1;
         }
     }
 
     /** Releases a lane's wake lock, and then returns the next transaction id to be assigned. */
     long unlock(int lane) throws SQLException {
         try (PreparedStatement statement = prepare("notify/release-wake-lock")) {
-            statement.setLong(1, names.key(lane));
-            if (answer(statement) != 1) {
+            statement.setLong(1, names.wakeLockKey(lane));
+            if (queryLong(statement) != 1) {
                 throw new SQLException(
                         "the session that took the wake lock of lane " + lane
                                 + " is not the current session: is there a transaction pooler in between?",
@@ -93,7 +93,7 @@ final class ListenerSession implements AutoCloseable {
         }
         // MUST be a later statement: every append that skipped its NOTIFY needs a lower id. See PostgresWakes.
         try (PreparedStatement statement = prepare("notify/read-next-transaction-id")) {
-            return answer(statement);
+            return queryLong(statement);
         }
     }
 
@@ -118,7 +118,7 @@ final class ListenerSession implements AutoCloseable {
 
     Optional<Holder> holder(int lane) throws SQLException {
         try (PreparedStatement statement = prepare("notify/read-wake-holder")) {
-            statement.setLong(1, names.key(lane));
+            statement.setLong(1, names.wakeLockKey(lane));
             try (ResultSet row = statement.executeQuery()) {
                 return row.next()
                         ? Optional.of(new Holder(
@@ -132,11 +132,11 @@ final class ListenerSession implements AutoCloseable {
     }
 
     /** Terminates the holder's session if it still holds the lane's wake lock. */
-    void end(int lane, Holder holder) throws SQLException {
+    void terminate(int lane, Holder holder) throws SQLException {
         try (PreparedStatement statement = prepare("notify/terminate-wake-holder")) {
-            statement.setLong(1, names.key(lane));
+            statement.setLong(1, names.wakeLockKey(lane));
             statement.setInt(2, holder.pid());
-            answer(statement);
+            queryLong(statement);
         }
     }
 
@@ -144,12 +144,12 @@ final class ListenerSession implements AutoCloseable {
      * Checks that the session still listens, if the server has not responded for {@code silence}. Detects a dead
      * connection.
      */
-    void pingAfter(Duration silence) throws SQLException {
-        if (System.nanoTime() - lastAnswer < silence.toNanos()) {
+    void pingAfter(Duration idleTime) throws SQLException {
+        if (System.nanoTime() - lastResponse < idleTime.toNanos()) {
             return;
         }
         try (PreparedStatement statement = prepare("notify/count-listening")) {
-            if (answer(statement) < channels.size()) {
+            if (queryLong(statement) < channels.size()) {
                 throw new SQLException(
                         "the session no longer listens: is there a transaction pooler in between?", "08003");
             }
@@ -161,10 +161,10 @@ final class ListenerSession implements AutoCloseable {
     }
 
     /** Runs a query that returns one number. Conditions are returned as 1 or 0. */
-    private long answer(PreparedStatement statement) throws SQLException {
+    private long queryLong(PreparedStatement statement) throws SQLException {
         try (ResultSet rows = statement.executeQuery()) {
             rows.next();
-            lastAnswer = System.nanoTime();
+            lastResponse = System.nanoTime();
             return rows.getLong(1);
         }
     }
@@ -173,7 +173,7 @@ final class ListenerSession implements AutoCloseable {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             statement.execute();
         }
-        lastAnswer = System.nanoTime();
+        lastResponse = System.nanoTime();
     }
 
     /** Aborts the connection from another thread. A call that is blocked on it fails immediately. */

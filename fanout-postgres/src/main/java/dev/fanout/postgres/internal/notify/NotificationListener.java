@@ -29,14 +29,14 @@ import org.slf4j.LoggerFactory;
  * <p>While no wake lock is held or requested, the thread is <i>idle</i>: it blocks in the driver for {@link #IDLE_WAIT}
  * at a time, which sends nothing. Otherwise it is <i>busy</i>: it waits for lock requests and checks the socket every
  * {@link #BUSY_WAIT}, so that releasing a lock takes one round trip and no delay. After an append notification it stays
- * busy for {@link #EXPECTING}, because the relay is about to request the lock. Under load, when it matters that appends
+ * busy for {@link #LOCK_REQUEST_WINDOW}, because the relay is about to request the lock. Under load, when it matters that appends
  * stop notifying, the next notification ends an idle wait immediately.
  *
  * <p>Invariants: LISTEN completes before the {@link Hearer} is notified of the connection. When a connection ends, all
  * locks are marked as lost before the next attempt. Attempts are at least one second apart.
  *
- * <p>A ping detects a half-open connection. It is sent after {@link #SILENCE} without a response and times out after
- * {@link #ANSWER}. Their sum is below the documented 15 seconds, and an idle node sends well under one statement per
+ * <p>A ping detects a half-open connection. It is sent after {@link #PING_INTERVAL} without a response and times out after
+ * {@link #NETWORK_TIMEOUT}. Their sum is below the documented 15 seconds, and an idle node sends well under one statement per
  * second.
  *
  * <p>Behind a transaction pooler the thread ends before it sends LISTEN, a lock or a setting, because they would stay
@@ -45,20 +45,20 @@ import org.slf4j.LoggerFactory;
 final class NotificationListener implements Runnable {
 
     /** How long another session may hold the wake lock before it is examined. Longer than a normal lease transfer. */
-    static final Duration PATIENCE = Duration.ofSeconds(5);
+    static final Duration HOLDER_GRACE_PERIOD = Duration.ofSeconds(5);
 
     private static final Duration IDLE_WAIT = Duration.ofMillis(100);
     private static final Duration BUSY_WAIT = Duration.ofMillis(5);
-    private static final Duration EXPECTING = Duration.ofMillis(20);
-    private static final Duration SILENCE = Duration.ofSeconds(5);
-    private static final Duration ANSWER = Duration.ofSeconds(5);
+    private static final Duration LOCK_REQUEST_WINDOW = Duration.ofMillis(20);
+    private static final Duration PING_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration FIRST_RETRY = Duration.ofMillis(2);
     private static final Duration LAST_RETRY = Duration.ofMillis(250);
 
     private static final Logger LOG = LoggerFactory.getLogger(NotificationListener.class);
 
     /** The retry state after failed attempts to take one lane's wake lock. */
-    private static final class Refused {
+    private static final class LockRetry {
         private final long since = System.nanoTime();
         private long retryAt = since;
         private Duration pause = FIRST_RETRY;
@@ -80,20 +80,20 @@ final class NotificationListener implements Runnable {
     }
 
     private final StoreContext storeContext;
-    private final WakeLocks holds;
-    private final Hearer hearer;
+    private final WakeLocks wakeLocks;
+    private final Hearer receiver;
     private final Map<String, Consumer<String>> channels = new HashMap<>();
-    private final Map<Integer, Refused> refused = new HashMap<>();
+    private final Map<Integer, LockRetry> lockRetries = new HashMap<>();
     private final Thread thread = new Thread(this, "fanout-listener");
     private volatile boolean stopping;
     private volatile @Nullable ListenerSession session;
     private long expectingUntil = System.nanoTime();
     private boolean down;
 
-    NotificationListener(StoreContext storeContext, WakeLocks holds, Hearer hearer) {
+    NotificationListener(StoreContext storeContext, WakeLocks wakeLocks, Hearer receiver) {
         this.storeContext = storeContext;
-        this.holds = holds;
-        this.hearer = hearer;
+        this.wakeLocks = wakeLocks;
+        this.receiver = receiver;
     }
 
     void start() {
@@ -104,7 +104,7 @@ final class NotificationListener implements Runnable {
     /** Stops the thread and closes the connection, which releases all locks. */
     void stop() {
         stopping = true;
-        holds.ring();
+        wakeLocks.signal();
         join(IDLE_WAIT.multipliedBy(3));
         abort();
         // The thread may be connecting or in backoff.
@@ -137,8 +137,8 @@ final class NotificationListener implements Runnable {
         while (!stopping) {
             long began = System.nanoTime();
             connectAndServe();
-            holds.lost();
-            refused.clear();
+            wakeLocks.onSessionLost();
+            lockRetries.clear();
             reconnectBackoff.ended(Duration.ofNanos(System.nanoTime() - began));
             pause(reconnectBackoff.next());
         }
@@ -152,20 +152,20 @@ final class NotificationListener implements Runnable {
                 return;
             }
             opened.listen();
-            storeContext.listensOn(opened.backend());
-            up();
-            hearer.connected();
+            storeContext.setListenerBackend(opened.backend());
+            logReconnected();
+            receiver.connected();
             while (!stopping) {
                 serve(opened);
             }
         } catch (SQLException | RuntimeException e) {
-            hearer.disconnected();
-            down(e);
+            receiver.disconnected();
+            logDisconnected(e);
         } catch (InterruptedException e) {
             stopping = true;
         } finally {
             session = null;
-            storeContext.listensOn(null);
+            storeContext.setListenerBackend(null);
         }
     }
 
@@ -177,7 +177,8 @@ final class NotificationListener implements Runnable {
         if (storeContext.settings().wakeMode() == WakeMode.NEVER) {
             return true;
         }
-        try (Connection second = storeContext.direct().open("listener", ANSWER).orElseThrow()) {
+        try (Connection second =
+                storeContext.direct().open("listener", NETWORK_TIMEOUT).orElseThrow()) {
             return opened.sharesSessionsWith(second);
         }
     }
@@ -194,61 +195,63 @@ final class NotificationListener implements Runnable {
         }
         if (down) {
             // An earlier attempt failed. Without this call the engine would report a lost listener for ever.
-            hearer.connected();
+            receiver.connected();
         }
     }
 
     private ListenerSession open() throws SQLException {
         ChannelNames names = storeContext.channelNames();
         channels.clear();
-        channels.put(names.published(), words -> hearer.published());
-        channels.put(names.released(), words -> hearer.released());
-        channels.put(names.asked(), words -> hearer.asked());
-        channels.put(names.called(), words -> AwaitPayload.read(words).ifPresent(hearer::called));
-        channels.put(names.answered(), words -> AwaitPayload.read(words).ifPresent(hearer::answered));
-        IntStream.range(0, Limits.LANES).forEach(lane -> channels.put(names.appended(lane), words -> appended(lane)));
-        Connection connection = storeContext.direct().open("listener", ANSWER).orElseThrow();
+        channels.put(names.published(), payload -> receiver.published());
+        channels.put(names.released(), payload -> receiver.released());
+        channels.put(names.requests(), payload -> receiver.asked());
+        channels.put(
+                names.awaitRequests(), payload -> AwaitPayload.read(payload).ifPresent(receiver::called));
+        channels.put(names.awaitReplies(), payload -> AwaitPayload.read(payload).ifPresent(receiver::answered));
+        IntStream.range(0, Limits.LANES).forEach(lane -> channels.put(names.appended(lane), payload -> appended(lane)));
+        Connection connection =
+                storeContext.direct().open("listener", NETWORK_TIMEOUT).orElseThrow();
         return new ListenerSession(connection, storeContext.statements(), names, List.copyOf(channels.keySet()));
     }
 
     /** Runs one iteration: processes lock requests, dispatches notifications, pings, and waits if busy. */
     private void serve(ListenerSession open) throws SQLException, InterruptedException {
-        for (int lane : holds.leaving()) {
-            holds.left(lane, open.unlock(lane));
+        for (int lane : wakeLocks.lanesToRelease()) {
+            wakeLocks.onReleased(lane, open.unlock(lane));
         }
-        for (int lane : holds.wanted()) {
-            tryFor(open, lane);
+        for (int lane : wakeLocks.lanesToAcquire()) {
+            tryAcquire(open, lane);
         }
         boolean busy = busy();
-        tell(open.heard(busy ? Duration.ZERO : IDLE_WAIT));
-        open.pingAfter(SILENCE);
+        dispatch(open.receive(busy ? Duration.ZERO : IDLE_WAIT));
+        open.pingAfter(PING_INTERVAL);
         if (busy) {
-            holds.await(BUSY_WAIT);
+            wakeLocks.await(BUSY_WAIT);
         }
     }
 
     private boolean busy() {
-        return holds.anyHeld()
+        return wakeLocks.anyHeld()
                 || System.nanoTime() - expectingUntil < 0
-                || holds.wanted().stream().anyMatch(this::retriedSoon);
+                || wakeLocks.lanesToAcquire().stream().anyMatch(this::retriedSoon);
     }
 
     private boolean retriedSoon(int lane) {
-        Refused tries = refused.get(lane);
+        LockRetry tries = lockRetries.get(lane);
         return tries == null || tries.pause.compareTo(IDLE_WAIT) < 0;
     }
 
-    private void tryFor(ListenerSession open, int lane) throws SQLException {
-        Refused tries = refused.get(lane);
+    private void tryAcquire(ListenerSession open, int lane) throws SQLException {
+        LockRetry tries = lockRetries.get(lane);
         if (tries != null && System.nanoTime() - tries.retryAt < 0) {
             return;
         }
         if (!open.tryLock(lane)) {
-            refused(open, lane);
+            backOff(open, lane);
             return;
         }
-        refused.remove(lane);
-        if (!holds.took(lane)) {
+        lockRetries.remove(lane);
+        if (!wakeLocks.onAcquired(lane)) {
             open.unlock(lane);
         }
     }
@@ -256,11 +259,11 @@ final class NotificationListener implements Runnable {
     /**
      * Backs off after a failed lock attempt. Usually an append held the lock briefly; a lasting holder may be stale.
      */
-    private void refused(ListenerSession open, int lane) throws SQLException {
-        Refused tries = refused.computeIfAbsent(lane, unused -> new Refused());
+    private void backOff(ListenerSession open, int lane) throws SQLException {
+        LockRetry tries = lockRetries.computeIfAbsent(lane, unused -> new LockRetry());
         long now = System.nanoTime();
-        if (now - tries.since > PATIENCE.toNanos() && endHolder(open, lane, tries)) {
-            refused.remove(lane);
+        if (now - tries.since > HOLDER_GRACE_PERIOD.toNanos() && terminateDeadHolder(open, lane, tries)) {
+            lockRetries.remove(lane);
             return;
         }
         tries.retryAt = now + tries.pause.toNanos();
@@ -271,13 +274,13 @@ final class NotificationListener implements Runnable {
      * Terminates the holder's session if its node is dead. A live node releases the lock when it finds that it no
      * longer owns the lane, and this relay stays awake until then.
      */
-    private boolean endHolder(ListenerSession open, int lane, Refused tries) throws SQLException {
+    private boolean terminateDeadHolder(ListenerSession open, int lane, LockRetry tries) throws SQLException {
         Optional<Holder> holder = open.holder(lane);
         if (holder.isEmpty() || !tries.isDead(holder.get())) {
             return false;
         }
         try {
-            open.end(lane, holder.get());
+            open.terminate(lane, holder.get());
             LOG.info(
                     "ended a dead node's session that held the wake lock. lane={} pid={}",
                     lane,
@@ -292,15 +295,15 @@ final class NotificationListener implements Runnable {
     }
 
     private void appended(int lane) {
-        expectingUntil = System.nanoTime() + EXPECTING.toNanos();
-        hearer.appended(lane);
+        expectingUntil = System.nanoTime() + LOCK_REQUEST_WINDOW.toNanos();
+        receiver.appended(lane);
     }
 
-    private void tell(List<Notice> heard) {
-        for (Notice notice : heard) {
-            Consumer<String> told = channels.get(notice.channel());
-            if (told != null) {
-                told.accept(notice.words());
+    private void dispatch(List<Notice> notices) {
+        for (Notice notice : notices) {
+            Consumer<String> handler = channels.get(notice.channel());
+            if (handler != null) {
+                handler.accept(notice.payload());
             }
         }
     }
@@ -309,14 +312,14 @@ final class NotificationListener implements Runnable {
         try {
             long end = System.nanoTime() + time.toNanos();
             for (long left = time.toNanos(); left > 0 && !stopping; left = end - System.nanoTime()) {
-                holds.await(Duration.ofNanos(left));
+                wakeLocks.await(Duration.ofNanos(left));
             }
         } catch (InterruptedException e) {
             stopping = true;
         }
     }
 
-    private void up() {
+    private void logReconnected() {
         if (down) {
             LOG.info("listening again");
             down = false;
@@ -326,7 +329,7 @@ final class NotificationListener implements Runnable {
     /**
      * Logs at INFO. The engine warns about a general outage, or if the listener stays down while the database is up.
      */
-    private void down(Exception why) {
+    private void logDisconnected(Exception why) {
         if (!stopping && !down) {
             LOG.info(
                     "the listener's connection was lost; the relay polls until it reconnects. cause={}",

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * only ever <i>tried</i>, because a queued exclusive request would fail all shared attempts while no relay polls. A
  * relay that does not hold it stays awake. A lost connection loses all locks, but the server may notice late, and until
  * then appends do not notify. In that case {@link #letGo} returns no horizon, and the lock is tried again on the new
- * connection. A session that holds it for {@link NotificationListener#PATIENCE} is terminated, unless it belongs to a
+ * connection. A session that holds it for {@link NotificationListener#HOLDER_GRACE_PERIOD} is terminated, unless it belongs to a
  * live node.
  *
  * <p><b>One connection, one thread.</b> The lock must be held on the connection whose loss is detected, and the driver
@@ -52,10 +52,10 @@ import org.jspecify.annotations.Nullable;
 public final class PostgresWakes implements Wakes {
 
     /** How long a relay waits for a lock release. On a timeout it continues and stays awake. */
-    private static final Duration ANSWER = Duration.ofSeconds(1);
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(1);
 
     private final StoreContext storeContext;
-    private final WakeLocks holds = new WakeLocks();
+    private final WakeLocks wakeLocks = new WakeLocks();
     private @Nullable NotificationListener notificationListener;
 
     public PostgresWakes(StoreContext storeContext) {
@@ -68,7 +68,7 @@ public final class PostgresWakes implements Wakes {
             throw new IllegalStateException("already listening: stop() first");
         }
         if (storeContext.direct().available()) {
-            notificationListener = new NotificationListener(storeContext, holds, hearer);
+            notificationListener = new NotificationListener(storeContext, wakeLocks, hearer);
             notificationListener.start();
         }
     }
@@ -83,20 +83,20 @@ public final class PostgresWakes implements Wakes {
 
     @Override
     public void call(Awaited awaited) {
-        say(ChannelNames::called, awaited);
+        send(ChannelNames::awaitRequests, awaited);
     }
 
     @Override
     public void answer(Awaited awaited) {
-        say(ChannelNames::answered, awaited);
+        send(ChannelNames::awaitReplies, awaited);
     }
 
-    private void say(Function<ChannelNames, String> where, Awaited awaited) {
+    private void send(Function<ChannelNames, String> channel, Awaited awaited) {
         storeContext.sessions().autocommit("sending an awaitApplied notification", connection -> {
             String sql = storeContext.statements().get("notify/notify-awaited");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
-                        .add(where.apply(storeContext.channelNames(connection)))
+                        .add(channel.apply(storeContext.channelNames(connection)))
                         .add(AwaitPayload.of(awaited));
                 return statement.execute();
             }
@@ -105,13 +105,13 @@ public final class PostgresWakes implements Wakes {
 
     @Override
     public boolean hold(int lane) {
-        return holds.hold(lane);
+        return wakeLocks.request(lane);
     }
 
     @Override
     public OptionalLong letGo(int lane) {
         try {
-            return holds.letGo(lane).get(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+            return wakeLocks.requestRelease(lane).get(RELEASE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             return OptionalLong.empty();
         } catch (InterruptedException e) {

@@ -11,10 +11,10 @@ import java.util.random.RandomGenerator;
 final class ReconnectBackoff {
 
     /** The minimum delay. */
-    static final Duration LEAST = Duration.ofSeconds(1);
+    static final Duration MIN_DELAY = Duration.ofSeconds(1);
 
     /** The maximum delay before jitter. Polling continues meanwhile, with higher latency. */
-    static final Duration MOST = Duration.ofSeconds(8);
+    static final Duration MAX_DELAY = Duration.ofSeconds(8);
 
     private final RandomGenerator random;
     private int failures;
@@ -23,15 +23,15 @@ final class ReconnectBackoff {
         this.random = random;
     }
 
-    /** Records the end of an attempt. A connection that outlasted {@link #MOST} resets the backoff. */
+    /** Records the end of an attempt. A connection that outlasted {@link #MAX_DELAY} resets the backoff. */
     void ended(Duration lasted) {
-        failures = lasted.compareTo(MOST) > 0 ? 0 : failures + 1;
+        failures = lasted.compareTo(MAX_DELAY) > 0 ? 0 : failures + 1;
     }
 
     /** Returns the delay from the end of the last attempt to the start of the next. */
     Duration next() {
-        long grown = LEAST.toNanos() << Math.min(Math.max(failures - 1, 0), 3);
-        long most = Math.min(grown, MOST.toNanos());
-        return Duration.ofNanos(Math.max(LEAST.toNanos(), most / 2 + random.nextLong(most)));
+        long grown = MIN_DELAY.toNanos() << Math.min(Math.max(failures - 1, 0), 3);
+        long most = Math.min(grown, MAX_DELAY.toNanos());
+        return Duration.ofNanos(Math.max(MIN_DELAY.toNanos(), most / 2 + random.nextLong(most)));
     }
 }

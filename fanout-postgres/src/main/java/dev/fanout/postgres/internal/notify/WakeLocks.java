@@ -15,29 +15,29 @@ import org.jspecify.annotations.Nullable;
  * Passes wake lock requests from engine threads to the listener thread, and the results back.
  *
  * <p>A lane's lock is free, requested, held, or being released. Only the listener thread takes and releases the
- * database lock. If a request is withdrawn while that thread acquires the lock, {@link #took} returns false and the
+ * database lock. If a request is withdrawn while that thread acquires the lock, {@link #onAcquired} returns false and the
  * thread releases it again; the lock is never reported as held.
  */
 final class WakeLocks {
 
-    private static final class Lane {
+    private static final class LockState {
         private boolean wanted;
         private boolean held;
-        private @Nullable CompletableFuture<OptionalLong> leaving;
+        private @Nullable CompletableFuture<OptionalLong> pendingRelease;
     }
 
-    private final Map<Integer, Lane> lanes = new HashMap<>();
-    private boolean rung;
+    private final Map<Integer, LockState> lanes = new HashMap<>();
+    private boolean signalled;
 
     /** Requests a lane's lock, and returns whether it is already held. */
-    synchronized boolean hold(int lane) {
-        Lane state = lanes.computeIfAbsent(lane, unused -> new Lane());
+    synchronized boolean request(int lane) {
+        LockState state = lanes.computeIfAbsent(lane, unused -> new LockState());
         if (state.held) {
-            return state.leaving == null;
+            return state.pendingRelease == null;
         }
         if (!state.wanted) {
             state.wanted = true;
-            ring();
+            signal();
         }
         return false;
     }
@@ -46,23 +46,23 @@ final class WakeLocks {
      * Requests the release of a lane's lock. Completes with the horizon, or with empty if the lock is not held or is
      * lost.
      */
-    synchronized CompletableFuture<OptionalLong> letGo(int lane) {
-        Lane state = lanes.computeIfAbsent(lane, unused -> new Lane());
+    synchronized CompletableFuture<OptionalLong> requestRelease(int lane) {
+        LockState state = lanes.computeIfAbsent(lane, unused -> new LockState());
         state.wanted = false;
         if (!state.held) {
             return CompletableFuture.completedFuture(OptionalLong.empty());
         }
-        CompletableFuture<OptionalLong> answer = state.leaving;
-        if (answer == null) {
-            answer = new CompletableFuture<>();
-            state.leaving = answer;
-            ring();
+        CompletableFuture<OptionalLong> result = state.pendingRelease;
+        if (result == null) {
+            result = new CompletableFuture<>();
+            state.pendingRelease = result;
+            signal();
         }
-        return answer;
+        return result;
     }
 
     /** Returns the lanes whose locks should be acquired. */
-    synchronized List<Integer> wanted() {
+    synchronized List<Integer> lanesToAcquire() {
         List<Integer> found = new ArrayList<>(1);
         lanes.forEach((lane, state) -> {
             if (state.wanted && !state.held) {
@@ -73,10 +73,10 @@ final class WakeLocks {
     }
 
     /** Returns the lanes whose locks should be released. */
-    synchronized List<Integer> leaving() {
+    synchronized List<Integer> lanesToRelease() {
         List<Integer> found = new ArrayList<>(1);
         lanes.forEach((lane, state) -> {
-            if (state.leaving != null) {
+            if (state.pendingRelease != null) {
                 found.add(lane);
             }
         });
@@ -90,37 +90,37 @@ final class WakeLocks {
     /**
      * Records that the lock was acquired. Returns false if it is no longer wanted; the caller must then release it.
      */
-    synchronized boolean took(int lane) {
-        Lane state = lanes.computeIfAbsent(lane, unused -> new Lane());
+    synchronized boolean onAcquired(int lane) {
+        LockState state = lanes.computeIfAbsent(lane, unused -> new LockState());
         state.held = state.wanted;
         state.wanted = false;
         return state.held;
     }
 
     /** Records that the lock was released. */
-    synchronized void left(int lane, long horizon) {
-        free(lanes.computeIfAbsent(lane, unused -> new Lane()), OptionalLong.of(horizon));
+    synchronized void onReleased(int lane, long horizon) {
+        free(lanes.computeIfAbsent(lane, unused -> new LockState()), OptionalLong.of(horizon));
     }
 
     /** Records that the session ended, and all locks with it. */
-    synchronized void lost() {
+    synchronized void onSessionLost() {
         lanes.values().forEach(state -> {
             state.wanted = false;
             free(state, OptionalLong.empty());
         });
     }
 
-    private static void free(Lane state, OptionalLong answer) {
+    private static void free(LockState state, OptionalLong result) {
         state.held = false;
-        if (state.leaving != null) {
-            state.leaving.complete(answer);
-            state.leaving = null;
+        if (state.pendingRelease != null) {
+            state.pendingRelease.complete(result);
+            state.pendingRelease = null;
         }
     }
 
     /** Ends the current or next wait of the listener thread. */
-    synchronized void ring() {
-        rung = true;
+    synchronized void signal() {
+        signalled = true;
         notifyAll();
     }
 
@@ -128,10 +128,10 @@ final class WakeLocks {
     synchronized void await(Duration time) throws InterruptedException {
         long end = System.nanoTime() + time.toNanos();
         long left = time.toNanos();
-        while (!rung && left > 0) {
+        while (!signalled && left > 0) {
             TimeUnit.NANOSECONDS.timedWait(this, left);
             left = end - System.nanoTime();
         }
-        rung = false;
+        signalled = false;
     }
 }

@@ -45,7 +45,7 @@ public final class PostgresClaims implements Claims {
     private final StoreContext storeContext;
     private final Sessions sessions;
     private final Statements statements;
-    private final PipelinedTransactions steps;
+    private final PipelinedTransactions transactions;
     private final DedicatedConnection renewals;
     private final Object stampLock = new Object();
     private String stamp = "";
@@ -55,7 +55,7 @@ public final class PostgresClaims implements Claims {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
         this.statements = storeContext.statements();
-        this.steps = new PipelinedTransactions(sessions);
+        this.transactions = new PipelinedTransactions(sessions);
         this.renewals = new DedicatedConnection(storeContext.direct(), "lease renewal", RENEWAL_TIMEOUT);
     }
 
@@ -87,7 +87,7 @@ public final class PostgresClaims implements Claims {
 
     @Override
     public List<Claim> claimPlain(List<Long> lines, int most, Duration lease) {
-        return steps.run("claiming items", (connection, opening, answers) -> {
+        return transactions.run("claiming items", (connection, opening, answers) -> {
             String sql = statements.chain(opening, "queue/claim-lines", "queue/read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
@@ -96,14 +96,14 @@ public final class PostgresClaims implements Claims {
                         .add(numbers(lines, Long::longValue))
                         .add(most)
                         .add(EventRowMapper.micros(lease));
-                return stamped(MultiResults.of(statement).skip(answers), PostgresClaims::claim);
+                return readWithStamp(MultiResults.of(statement).skip(answers), PostgresClaims::claim);
             }
         });
     }
 
     @Override
     public List<Claim> claim(List<Long> lines, int most, Duration lease, int attempts) {
-        return steps.run("claiming items", (connection, opening, answers) -> {
+        return transactions.run("claiming items", (connection, opening, answers) -> {
             String sql =
                     statements.chain(opening, "jdbc/commit-durably", "queue/claim-odd-lines", "queue/read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
@@ -113,14 +113,14 @@ public final class PostgresClaims implements Claims {
                         .add(most)
                         .add(EventRowMapper.micros(lease))
                         .add(attempts);
-                return stamped(MultiResults.of(statement).skip(answers + 1), PostgresClaims::claim);
+                return readWithStamp(MultiResults.of(statement).skip(answers + 1), PostgresClaims::claim);
             }
         });
     }
 
     /** Reads the current result, then the data stamp that follows it. */
-    private <R> List<R> stamped(MultiResults answers, Reader<R> reader) throws SQLException {
-        List<R> rows = all(answers.rows(), reader);
+    private <R> List<R> readWithStamp(MultiResults answers, RowReader<R> rowReader) throws SQLException {
+        List<R> rows = all(answers.rows(), rowReader);
         String now = answers.skip(1).all(row -> row.getString(1)).get(0);
         synchronized (stampLock) {
             if (!stamp.isEmpty() && !stamp.equals(now)) {
@@ -184,13 +184,13 @@ public final class PostgresClaims implements Claims {
     public List<Claim> acknowledge(List<Claim> claims) {
         List<Claim> first =
                 claims.stream().filter(claim -> claim.attempt() == 1).toList();
-        List<Claim> elsewhere = new ArrayList<>(first.isEmpty() ? first : acknowledgeInLines(first));
-        claims.stream().filter(claim -> claim.attempt() > 1).forEach(elsewhere::add);
-        return elsewhere.isEmpty() ? elsewhere : settleHeld(elsewhere);
+        List<Claim> remaining = new ArrayList<>(first.isEmpty() ? first : acknowledgeBulkClaims(first));
+        claims.stream().filter(claim -> claim.attempt() > 1).forEach(remaining::add);
+        return remaining.isEmpty() ? remaining : settleHeld(remaining);
     }
 
     /** Acknowledges bulk-claimed items, and returns the claims that were not found in their instance queues. */
-    private List<Claim> acknowledgeInLines(List<Claim> claims) {
+    private List<Claim> acknowledgeBulkClaims(List<Claim> claims) {
         Map<Long, List<Claim>> lines = claims.stream().collect(Collectors.groupingBy(Claim::line));
         long[] instances = new long[lines.size()];
         int[] firsts = new int[lines.size()];
@@ -208,7 +208,7 @@ public final class PostgresClaims implements Claims {
             }
             lasts[line++] = item;
         }
-        return steps.run("acknowledging items", (connection, opening, answers) -> {
+        return transactions.run("acknowledging items", (connection, opening, answers) -> {
             String sql = statements.chain(opening, "jdbc/commit-durably", "queue/acknowledge-items");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
@@ -219,30 +219,31 @@ public final class PostgresClaims implements Claims {
                         .add(newest)
                         .add(items)
                         .add(items.length);
-                return others(
+                return notFound(
                         claims, MultiResults.of(statement).skip(answers + 1).rows());
             }
         });
     }
 
-    private static List<Claim> others(List<Claim> claims, ResultSet answer) throws SQLException {
+    private static List<Claim> notFound(List<Claim> claims, ResultSet answer) throws SQLException {
         try (ResultSet row = answer) {
             row.next();
             Array some = row.getArray(1);
             if (some == null) {
                 return List.of();
             }
-            Set<Object> there = Set.of((Object[]) some.getArray());
-            return claims.stream().filter(claim -> !there.contains(claim.no())).toList();
+            Set<Object> found = Set.of((Object[]) some.getArray());
+            return claims.stream().filter(claim -> !found.contains(claim.no())).toList();
         }
     }
 
     private List<Claim> settleHeld(List<Claim> claims) {
-        return steps.run("acknowledging items", (connection, opening, answers) -> {
+        return transactions.run("acknowledging items", (connection, opening, answers) -> {
             String sql = statements.chain(opening, "jdbc/commit-durably", "queue/settle-held");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 items(Parameters.of(statement).add(storeContext.idleTimeout()), claims);
-                return at(claims, MultiResults.of(statement).skip(answers + 1).rows());
+                return claimsAtIndexes(
+                        claims, MultiResults.of(statement).skip(answers + 1).rows());
             }
         });
     }
@@ -250,11 +251,11 @@ public final class PostgresClaims implements Claims {
     @Override
     public List<Claim> hold(List<Claim> claims, Holding how) {
         if (!how.inFlight()) {
-            return steps.run("returning items to the queue", holding(claims, how, "jdbc/commit-durably"));
+            return transactions.run("returning items to the queue", holdStep(claims, how, "jdbc/commit-durably"));
         }
-        PipelinedTransactions.Step<List<Claim>> renewal = holding(claims, how, "queue/commit-locally");
+        PipelinedTransactions.Step<List<Claim>> renewal = holdStep(claims, how, "queue/commit-locally");
         if (!renewals.tryOpen()) {
-            return steps.run(RENEWING, renewal);
+            return transactions.run(RENEWING, renewal);
         }
         return renewals.run(RENEWING, connection -> {
             connection.setAutoCommit(false);
@@ -264,7 +265,7 @@ public final class PostgresClaims implements Claims {
         });
     }
 
-    private PipelinedTransactions.Step<List<Claim>> holding(List<Claim> claims, Holding how, String commit) {
+    private PipelinedTransactions.Step<List<Claim>> holdStep(List<Claim> claims, Holding how, String commit) {
         return (connection, opening, answers) -> {
             String sql = statements.chain(opening, commit, "queue/hold-items");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
@@ -274,7 +275,8 @@ public final class PostgresClaims implements Claims {
                         .add(how.failed() ? 1 : 0)
                         .add(how.failed() ? how.attempts() : Integer.MAX_VALUE)
                         .addCause(how.cause());
-                return at(claims, MultiResults.of(statement).skip(answers + 1).rows());
+                return claimsAtIndexes(
+                        claims, MultiResults.of(statement).skip(answers + 1).rows());
             }
         };
     }
@@ -293,7 +295,7 @@ public final class PostgresClaims implements Claims {
                 .add(numbers(claims, Claim::asOf));
     }
 
-    private static List<Claim> at(List<Claim> claims, ResultSet places) throws SQLException {
+    private static List<Claim> claimsAtIndexes(List<Claim> claims, ResultSet places) throws SQLException {
         return all(places, row -> claims.get(row.getInt(1) - 1));
     }
 
@@ -303,7 +305,7 @@ public final class PostgresClaims implements Claims {
             String sql = statements.chain("jdbc/plan-by-index", "queue/list-dead", "queue/read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(limit).add(numbers(List.copyOf(lines), Long::longValue));
-                return stamped(MultiResults.of(statement).skip(1), PostgresClaims::dead);
+                return readWithStamp(MultiResults.of(statement).skip(1), PostgresClaims::dead);
             }
         });
     }
@@ -360,15 +362,15 @@ public final class PostgresClaims implements Claims {
 
     /** Reads a row. */
     @FunctionalInterface
-    private interface Reader<R> {
+    private interface RowReader<R> {
         R of(ResultSet row) throws SQLException;
     }
 
-    private static <R> List<R> all(ResultSet answer, Reader<R> reader) throws SQLException {
+    private static <R> List<R> all(ResultSet answer, RowReader<R> rowReader) throws SQLException {
         try (ResultSet rows = answer) {
             List<R> all = new ArrayList<>();
             while (rows.next()) {
-                all.add(reader.of(rows));
+                all.add(rowReader.of(rows));
             }
             return all;
         }

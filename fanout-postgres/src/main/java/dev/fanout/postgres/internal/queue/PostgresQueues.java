@@ -50,14 +50,14 @@ public final class PostgresQueues implements Queues {
     }
 
     /** A queue whose row is locked, with its attachment. */
-    private record Locked(int queue, int attachment, int stream) {}
+    private record LockedQueue(int queue, int attachment, int stream) {}
 
-    private @Nullable Locked lock(Connection connection, String queue) throws SQLException {
+    private @Nullable LockedQueue lock(Connection connection, String queue) throws SQLException {
         String sql = statements.chain("jdbc/begin-open", "queue/add-queue", "queue/lock-queue");
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             Parameters.of(statement).add(queue).add(queue);
             try (ResultSet row = MultiResults.of(statement).skip(2).rows()) {
-                return row.next() ? new Locked(row.getInt(1), row.getInt(2), row.getInt(3)) : null;
+                return row.next() ? new LockedQueue(row.getInt(1), row.getInt(2), row.getInt(3)) : null;
             }
         }
     }
@@ -65,12 +65,12 @@ public final class PostgresQueues implements Queues {
     @Override
     public OptionalInt register(String queue, List<Registration> instances) {
         return sessions.<OptionalInt, RuntimeException>transaction("registering instances", connection -> {
-            Locked locked = lock(connection, queue);
-            if (locked == null) {
+            LockedQueue lockedQueue = lock(connection, queue);
+            if (lockedQueue == null) {
                 return OptionalInt.empty();
             }
-            checkStarts(connection, locked.stream(), instances);
-            return OptionalInt.of(register(connection, locked, instances));
+            checkStarts(connection, lockedQueue.stream(), instances);
+            return OptionalInt.of(register(connection, lockedQueue, instances));
         });
     }
 
@@ -90,11 +90,12 @@ public final class PostgresQueues implements Queues {
         }
     }
 
-    private int register(Connection connection, Locked locked, List<Registration> instances) throws SQLException {
+    private int register(Connection connection, LockedQueue lockedQueue, List<Registration> instances)
+            throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/register-instances"))) {
             Parameters.of(statement)
-                    .add(locked.attachment())
-                    .add(locked.stream())
+                    .add(lockedQueue.attachment())
+                    .add(lockedQueue.stream())
                     .add(texts(instances, one -> one.spec().tenant()))
                     .add(texts(instances, one -> one.spec().id()))
                     .add(texts(instances, one -> one.spec().policy().name()))
@@ -104,11 +105,11 @@ public final class PostgresQueues implements Queues {
                     .add(texts(instances, one -> one.spec().function()))
                     .add(texts(instances, Registration::config))
                     .add(texts(instances, one -> moment(one.spec().start())))
-                    .add(locked.queue());
+                    .add(lockedQueue.queue());
             try (ResultSet row = statement.executeQuery()) {
                 row.next();
                 if (row.getBoolean(2)) {
-                    tellOwners(connection);
+                    notifyOwners(connection);
                 }
                 return row.getInt(1);
             }
@@ -118,9 +119,9 @@ public final class PostgresQueues implements Queues {
     /**
      * Notifies the partition owners. On an idle stream they would not otherwise notice instances that must catch up.
      */
-    private void tellOwners(Connection connection) throws SQLException {
+    private void notifyOwners(Connection connection) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/notify-asked"))) {
-            Parameters.of(statement).add(storeContext.channelNames(connection).asked());
+            Parameters.of(statement).add(storeContext.channelNames(connection).requests());
             statement.execute();
         }
     }
@@ -143,12 +144,12 @@ public final class PostgresQueues implements Queues {
     @Override
     public boolean remove(String queue, String tenant, String id) {
         return sessions.<Boolean, RuntimeException>transaction("removing an instance", connection -> {
-            Locked locked = lock(connection, queue);
-            if (locked == null) {
+            LockedQueue lockedQueue = lock(connection, queue);
+            if (lockedQueue == null) {
                 return false;
             }
             try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/remove-instance"))) {
-                Parameters.of(statement).add(locked.queue()).add(tenant).add(id);
+                Parameters.of(statement).add(lockedQueue.queue()).add(tenant).add(id);
                 return statement.executeUpdate() > 0;
             }
         });

@@ -40,25 +40,25 @@ public final class PostgresHistory implements History {
     private final StoreContext storeContext;
     private final Sessions sessions;
     private final Statements statements;
-    private final PipelinedTransactions steps;
-    private final RebuildTransitions changes;
+    private final PipelinedTransactions transactions;
+    private final RebuildTransitions transitions;
 
     public PostgresHistory(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.sessions = storeContext.sessions();
         this.statements = storeContext.statements();
-        this.steps = new PipelinedTransactions(sessions);
-        this.changes = new RebuildTransitions(storeContext);
+        this.transactions = new PipelinedTransactions(sessions);
+        this.transitions = new RebuildTransitions(storeContext);
     }
 
     @Override
     public boolean begin(Order order) {
-        return changes.begin(order);
+        return transitions.begin(order);
     }
 
     @Override
     public boolean cancel(String child) {
-        return changes.cancel(child);
+        return transitions.cancel(child);
     }
 
     @Override
@@ -124,27 +124,27 @@ public final class PostgresHistory implements History {
 
     @Override
     public boolean emptied(Lease lease, Rebuilding rebuild) {
-        return changes.emptied(lease, rebuild);
+        return transitions.emptied(lease, rebuild);
     }
 
     @Override
     public boolean proceed(Lease lease, Rebuilding rebuild, State from) {
         return switch (from) {
-            case EMPTYING -> turn(lease, rebuild, from, State.FILLING);
+            case EMPTYING -> transition(lease, rebuild, from, State.FILLING);
             case FILLING ->
                 switch (rebuild.form()) {
-                    case IN_PLACE -> turn(lease, rebuild, from, State.DONE);
-                    case BESIDE -> changes.serve(lease, rebuild);
-                    case DRILL -> turn(lease, rebuild, from, State.COMPARING);
+                    case IN_PLACE -> transition(lease, rebuild, from, State.DONE);
+                    case BESIDE -> transitions.switchGeneration(lease, rebuild);
+                    case DRILL -> transition(lease, rebuild, from, State.COMPARING);
                 };
-            case COMPARING -> changes.leave(lease, rebuild);
-            default -> turn(lease, rebuild, from, State.DONE);
+            case COMPARING -> transitions.endDrill(lease, rebuild);
+            default -> transition(lease, rebuild, from, State.DONE);
         };
     }
 
-    private boolean turn(Lease lease, Rebuilding rebuild, State from, State to) {
+    private boolean transition(Lease lease, Rebuilding rebuild, State from, State to) {
         String channel = storeContext.channelNames().released();
-        return steps.run("rebuilding " + rebuild.child(), lease, (connection, opening, answersOfOpening) -> {
+        return transactions.run("rebuilding " + rebuild.child(), lease, (connection, opening, openingResults) -> {
             String sql = statements.chain(opening, "rebuild/turn-rebuild", "log/demand-lease");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
@@ -156,14 +156,14 @@ public final class PostgresHistory implements History {
                         .add(lease.resource())
                         .add(lease.node())
                         .add(lease.token());
-                return MultiResults.of(statement).skip(answersOfOpening).any();
+                return MultiResults.of(statement).skip(openingResults).any();
             }
         });
     }
 
     @Override
     public void blame(Lease lease, Rebuilding rebuild, String cause) {
-        steps.run("rebuilding " + rebuild.child(), lease, (connection, opening, answersOfOpening) -> {
+        transactions.run("rebuilding " + rebuild.child(), lease, (connection, opening, openingResults) -> {
             String sql = statements.chain(opening, "rebuild/blame-rebuild", "log/demand-lease");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
@@ -200,7 +200,7 @@ public final class PostgresHistory implements History {
 
     @Override
     public void move(Lease lease, Rebuilding rebuild, int partition, Cursor behind, Place to) {
-        steps.run("rebuilding " + rebuild.child(), lease, (connection, opening, answersOfOpening) -> {
+        transactions.run("rebuilding " + rebuild.child(), lease, (connection, opening, openingResults) -> {
             String sql = to.through()
                     ? statements.chain(
                             opening,
@@ -339,7 +339,7 @@ public final class PostgresHistory implements History {
 
     @Override
     public Set<Integer> prunable(Set<Integer> streams, Instant before) {
-        return sessions.patiently("finding prunable history", connection -> {
+        return sessions.withLongTimeout("finding prunable history", connection -> {
             Set<Integer> found = new HashSet<>();
             try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/find-prunable"))) {
                 Parameters.of(statement)
@@ -358,7 +358,7 @@ public final class PostgresHistory implements History {
     @Override
     public Pruned prune(Instant before, long after, int limit) {
         long moment = EventRowMapper.micros(before);
-        return sessions.patiently("pruning history", connection -> {
+        return sessions.withLongTimeout("pruning history", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/prune-history"))) {
                 Parameters.of(statement).add(after).add(moment).add(limit).add(moment);
                 try (ResultSet row = statement.executeQuery()) {

@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
 final class RebuildTransitions {
 
     /** The maximum lag of a new generation at which a switch is attempted. */
-    private static final long CLOSE = 1_000;
+    private static final long MAX_SWITCH_LAG = 1_000;
 
     /** How often to query the lag while the serving child is stopped. This takes a few tenths of a second in total. */
-    private static final int LOOKS = 500;
+    private static final int MAX_LAG_QUERIES = 500;
 
     private final StoreContext storeContext;
     private final Sessions sessions;
@@ -50,10 +50,10 @@ final class RebuildTransitions {
         this.attachStatements = new AttachStatements(statements);
     }
 
-    private record Child(
+    private record LockedChild(
             int attachment, boolean paused, @Nullable String rebuilding, boolean cancelled) {}
 
-    private record Filled(int attachment, int generation) {}
+    private record BackfillTarget(int attachment, int generation) {}
 
     boolean begin(Order order) {
         long events = sessions.autocommit("counting events", connection -> {
@@ -64,8 +64,8 @@ final class RebuildTransitions {
         String channel = storeContext.channelNames().released();
         return sessions.<Boolean, RuntimeException>transaction("rebuilding " + order.child(), connection -> {
             update(connection, "jdbc/begin-open");
-            Child child = lock(connection, order.child());
-            if (child == null || !isFree(order, child)) {
+            LockedChild child = lock(connection, order.child());
+            if (child == null || !canStart(order, child)) {
                 refuseIfDetached(order, child);
                 return false;
             }
@@ -74,30 +74,31 @@ final class RebuildTransitions {
             if (!beside) {
                 update(connection, "rebuild/forget-failures", order.child());
             }
-            Filled filled = fill(connection, beside ? "rebuild/attach-copy" : "rebuild/renew-attachment", order);
+            BackfillTarget target =
+                    createTarget(connection, beside ? "rebuild/attach-copy" : "rebuild/renew-attachment", order);
             if (beside) {
-                attachStatements.checkRoom(connection, order.child());
+                attachStatements.checkChildLimit(connection, order.child());
             }
             if (!beside) {
                 update(connection, "topology/raise-tokens", order.child());
             }
-            anchor(connection, child, filled);
+            anchorCursors(connection, child, target);
             if (!beside && !order.effects()) {
-                follow(connection, child, filled.attachment());
+                linkPredecessor(connection, child, target.attachment());
             }
-            store(connection, order, filled, events, forget(connection, order.child()));
+            store(connection, order, target, events, deletePreviousRebuild(connection, order.child()));
             update(connection, "topology/notify-released", channel);
             return true;
         });
     }
 
-    private @Nullable Child lock(Connection connection, String child) throws SQLException {
+    private @Nullable LockedChild lock(Connection connection, String child) throws SQLException {
         update(connection, "rebuild/lock-child-stream", child);
         try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/lock-child"))) {
             Parameters.of(statement).add(child);
             try (ResultSet row = statement.executeQuery()) {
                 return row.next()
-                        ? new Child(row.getInt(1), row.getBoolean(2), row.getString(3), row.getBoolean(4))
+                        ? new LockedChild(row.getInt(1), row.getBoolean(2), row.getString(3), row.getBoolean(4))
                         : null;
             }
         }
@@ -111,16 +112,16 @@ final class RebuildTransitions {
                 .forEach(one -> Upstream.checkRebuildable(one, all));
     }
 
-    private static void refuseIfDetached(Order order, @Nullable Child child) {
+    private static void refuseIfDetached(Order order, @Nullable LockedChild child) {
         if (child == null) {
             throw new StartRefusedException(
                     "child '" + order.child() + "' is not rebuilt: it is not attached; attach it first");
         }
     }
 
-    private void anchor(Connection connection, Child child, Filled filled) throws SQLException {
+    private void anchorCursors(Connection connection, LockedChild child, BackfillTarget target) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/anchor-cursors"))) {
-            Parameters.of(statement).add(child.attachment()).add(filled.attachment());
+            Parameters.of(statement).add(child.attachment()).add(target.attachment());
             statement.executeUpdate();
         }
     }
@@ -129,7 +130,7 @@ final class RebuildTransitions {
      * Links the new attachment to its predecessor. Skipped if side effects are to be repeated, so that events arrive as
      * new.
      */
-    private void follow(Connection connection, Child child, int next) throws SQLException {
+    private void linkPredecessor(Connection connection, LockedChild child, int next) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/follow-attachment"))) {
             Parameters.of(statement)
                     .add(child.attachment())
@@ -139,7 +140,7 @@ final class RebuildTransitions {
         }
     }
 
-    private static boolean isFree(Order order, Child child) {
+    private static boolean canStart(Order order, LockedChild child) {
         String refused = "child '" + order.child() + "' is not rebuilt: ";
         if (child.paused()) {
             throw new StartRefusedException(refused + "it is paused, so the backfill would not run; resume it first");
@@ -156,18 +157,18 @@ final class RebuildTransitions {
         return child.rebuilding() == null;
     }
 
-    private Filled fill(Connection connection, String how, Order order) throws SQLException {
+    private BackfillTarget createTarget(Connection connection, String how, Order order) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get(how))) {
             Parameters.of(statement).add(order.epoch()).add(order.child());
             try (ResultSet row = statement.executeQuery()) {
                 row.next();
-                return new Filled(row.getInt(1), row.getInt(2));
+                return new BackfillTarget(row.getInt(1), row.getInt(2));
             }
         }
     }
 
     /** Deletes the child's previous rebuild, and returns the highest generation that its store has had. */
-    private int forget(Connection connection, String child) throws SQLException {
+    private int deletePreviousRebuild(Connection connection, String child) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/forget-rebuild"))) {
             Parameters.of(statement).add(child);
             try (ResultSet row = statement.executeQuery()) {
@@ -176,7 +177,8 @@ final class RebuildTransitions {
         }
     }
 
-    private void store(Connection connection, Order order, Filled filled, long events, int copies) throws SQLException {
+    private void store(Connection connection, Order order, BackfillTarget target, long events, int highestGeneration)
+            throws SQLException {
         boolean empties = order.form() == Form.IN_PLACE && order.empties();
         try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/begin-rebuild"))) {
             Parameters.of(statement)
@@ -185,8 +187,8 @@ final class RebuildTransitions {
                     .add((empties ? State.EMPTYING : State.FILLING).name())
                     .add(order.effects())
                     .add(events)
-                    .add(copies)
-                    .add(filled.attachment());
+                    .add(highestGeneration)
+                    .add(target.attachment());
             statement.executeUpdate();
         }
     }
@@ -196,7 +198,7 @@ final class RebuildTransitions {
         return sessions.<Boolean, RuntimeException>transaction("cancelling the rebuild of " + child, connection -> {
             update(connection, "jdbc/begin-open");
             lock(connection, child);
-            boolean cancelled = attachStatements.callOff(connection, child);
+            boolean cancelled = attachStatements.cancelRebuild(connection, child);
             if (cancelled) {
                 update(connection, "topology/notify-released", channel);
             }
@@ -234,26 +236,27 @@ final class RebuildTransitions {
      * older data. Raising the tokens first stops the serving child. If the new generation does not catch up soon, the
      * transaction rolls back and the serving child continues.
      */
-    boolean serve(Lease lease, Rebuilding rebuild) {
-        if (sessions.autocommit("reading the lag of a rebuild", connection -> lag(connection, rebuild)) > CLOSE) {
-            return stay(lease);
+    boolean switchGeneration(Lease lease, Rebuilding rebuild) {
+        if (sessions.autocommit("reading the lag of a rebuild", connection -> lag(connection, rebuild))
+                > MAX_SWITCH_LAG) {
+            return checkLeaseOnly(lease);
         }
         String channel = storeContext.channelNames().released();
         String copy = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
         try {
-            return sessions.<Boolean, Behind>transaction(
+            return sessions.<Boolean, AbortTransition>transaction(
                     "switching the generation of " + rebuild.child(), connection -> {
                         update(connection, "jdbc/begin-open");
-                        Child serving = lock(connection, rebuild.child());
+                        LockedChild serving = lock(connection, rebuild.child());
                         if (serving == null || serving.paused()) {
-                            throw new Behind();
+                            throw new AbortTransition();
                         }
                         update(connection, "topology/raise-tokens", rebuild.child());
                         catchUp(connection, rebuild);
                         update(connection, "topology/raise-tokens", copy);
                         update(connection, "rebuild/renew-parked", rebuild.no());
                         if (!rebuild.effects()) {
-                            follow(connection, serving, rebuild.attachment());
+                            linkPredecessor(connection, serving, rebuild.attachment());
                         }
                         update(connection, "rebuild/keep-settings", rebuild.no());
                         update(connection, "rebuild/leave-copy", rebuild.no());
@@ -263,42 +266,43 @@ final class RebuildTransitions {
                             Parameters.of(serve).add(rebuild.child()).add(rebuild.no());
                             serve.executeUpdate();
                         }
-                        demand(connection, lease);
+                        checkLease(connection, lease);
                         update(connection, "topology/notify-released", channel);
                         return true;
                     });
-        } catch (Behind behind) {
-            return stay(lease);
+        } catch (AbortTransition abortTransition) {
+            return checkLeaseOnly(lease);
         }
     }
 
     /** Only checks the lease and returns false, so that a caller that has lost the lease stops retrying. */
-    private boolean stay(Lease lease) {
+    private boolean checkLeaseOnly(Lease lease) {
         return sessions.autocommit("checking the lease " + lease.resource(), connection -> {
-            demand(connection, lease);
+            checkLease(connection, lease);
             return false;
         });
     }
 
     /** Ends a drill, and stops deliveries to its generation. */
-    boolean leave(Lease lease, Rebuilding rebuild) {
+    boolean endDrill(Lease lease, Rebuilding rebuild) {
         String channel = storeContext.channelNames().released();
         String copy = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
         try {
-            return sessions.<Boolean, Behind>transaction("ending the drill of " + rebuild.child(), connection -> {
-                update(connection, "jdbc/begin-open");
-                lock(connection, rebuild.child());
-                if (!endComparison(connection, rebuild)) {
-                    throw new Behind();
-                }
-                update(connection, "topology/raise-tokens", copy);
-                update(connection, "topology/remove-copy", copy);
-                demand(connection, lease);
-                update(connection, "topology/notify-released", channel);
-                return true;
-            });
-        } catch (Behind calledOff) {
-            return stay(lease);
+            return sessions.<Boolean, AbortTransition>transaction(
+                    "ending the drill of " + rebuild.child(), connection -> {
+                        update(connection, "jdbc/begin-open");
+                        lock(connection, rebuild.child());
+                        if (!endComparison(connection, rebuild)) {
+                            throw new AbortTransition();
+                        }
+                        update(connection, "topology/raise-tokens", copy);
+                        update(connection, "topology/remove-copy", copy);
+                        checkLease(connection, lease);
+                        update(connection, "topology/notify-released", channel);
+                        return true;
+                    });
+        } catch (AbortTransition rollback) {
+            return checkLeaseOnly(lease);
         }
     }
 
@@ -311,13 +315,13 @@ final class RebuildTransitions {
         }
     }
 
-    private void catchUp(Connection connection, Rebuilding rebuild) throws SQLException, Behind {
-        for (int look = 0; look < LOOKS; look++) {
+    private void catchUp(Connection connection, Rebuilding rebuild) throws SQLException, AbortTransition {
+        for (int attempt = 0; attempt < MAX_LAG_QUERIES; attempt++) {
             if (lag(connection, rebuild) == 0) {
                 return;
             }
         }
-        throw new Behind();
+        throw new AbortTransition();
     }
 
     /** Returns the new generation's lag, or {@code Long.MAX_VALUE} if a partition is still backfilling. */
@@ -332,7 +336,7 @@ final class RebuildTransitions {
         }
     }
 
-    private void demand(Connection connection, Lease lease) throws SQLException {
+    private void checkLease(Connection connection, Lease lease) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("log/demand-lease"))) {
             Parameters.of(statement).add(lease.resource()).add(lease.node()).add(lease.token());
             statement.execute();
@@ -350,22 +354,22 @@ final class RebuildTransitions {
         }
     }
 
-    private void update(Connection connection, String name, String about) throws SQLException {
+    private void update(Connection connection, String name, String parameter) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
-            Parameters.of(statement).add(about);
+            Parameters.of(statement).add(parameter);
             statement.execute();
         }
     }
 
-    private void update(Connection connection, String name, int about) throws SQLException {
+    private void update(Connection connection, String name, int parameter) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
-            Parameters.of(statement).add(about);
+            Parameters.of(statement).add(parameter);
             statement.execute();
         }
     }
 
     /** Thrown to roll back a transition. */
-    private static final class Behind extends Exception {
+    private static final class AbortTransition extends Exception {
         private static final long serialVersionUID = 1L;
     }
 }

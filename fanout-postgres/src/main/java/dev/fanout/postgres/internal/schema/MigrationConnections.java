@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class MigrationConnections implements DataSource {
 
     /** The network timeout. A migration may rewrite tables, or wait for another process that does. */
-    static final Duration ANSWER = Duration.ofMinutes(10);
+    static final Duration NETWORK_TIMEOUT = Duration.ofMinutes(10);
 
     private final StoreContext storeContext;
 
@@ -28,7 +28,8 @@ final class MigrationConnections implements DataSource {
 
     @Override
     public Connection getConnection() throws SQLException {
-        Connection direct = storeContext.direct().open("migration", ANSWER).orElse(null);
+        Connection direct =
+                storeContext.direct().open("migration", NETWORK_TIMEOUT).orElse(null);
         return direct == null ? storeContext.sessions().borrow() : direct;
     }
 

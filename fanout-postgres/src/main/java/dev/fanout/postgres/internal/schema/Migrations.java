@@ -50,49 +50,49 @@ final class Migrations {
         this.mode = mode;
     }
 
-    private record Done(String version, String script, int checksum, boolean success) {}
+    private record AppliedMigration(String version, String script, int checksum, boolean success) {}
 
     /**
      * Migrates the schema to this release if necessary.
      *
      * @throws StartRefusedException if the schema is newer, its history differs, or it is older and may not be migrated
      */
-    void bringUp(ServerInfo serverInfo) {
+    void migrateOrValidate(ServerInfo serverInfo) {
         List<Migration> wanted = Migration.all();
-        List<Done> done = serverInfo.hasHistory() ? readHistory(serverInfo) : List.of();
-        compare(wanted, done);
-        if (done.size() == wanted.size()) {
+        List<AppliedMigration> applied = serverInfo.hasHistory() ? readHistory(serverInfo) : List.of();
+        compare(wanted, applied);
+        if (applied.size() == wanted.size()) {
             return;
         }
-        if (done.isEmpty()) {
+        if (applied.isEmpty()) {
             refuseForeignObjects();
         }
         if (mode == MigrationMode.VALIDATE) {
-            throw new StartRefusedException("schema " + schema() + " has " + done.size() + " of the " + wanted.size()
+            throw new StartRefusedException("schema " + schema() + " has " + applied.size() + " of the " + wanted.size()
                     + " migrations of this release, and the mode is VALIDATE: let a DBA run the script of "
-                    + scriptFor(done) + ", or use MigrationMode.MIGRATE");
+                    + scriptFor(applied) + ", or use MigrationMode.MIGRATE");
         }
         try {
-            migrate(serverInfo, wanted, done.isEmpty());
+            migrate(serverInfo, wanted, applied.isEmpty());
         } catch (StartRefusedException e) {
             throw e;
         } catch (FanoutException e) {
-            if (!done.isEmpty() && e.getCause() instanceof SQLException sql && SqlFailures.forbidden(sql)) {
+            if (!applied.isEmpty() && e.getCause() instanceof SQLException sql && SqlFailures.forbidden(sql)) {
                 throw new StartRefusedException(
                         "schema " + schema() + " needs an upgrade, which role " + serverInfo.role() + " may not run ("
                                 + SqlFailures.reason(sql) + "): start once as the schema's owner, or let a DBA run the"
-                                + " script of " + scriptFor(done),
+                                + " script of " + scriptFor(applied),
                         e);
             }
-            throw Privileges.orElse(storeContext, serverInfo.role(), e);
+            throw Privileges.toStartFailure(storeContext, serverInfo.role(), e);
         }
     }
 
-    private String scriptFor(List<Done> done) {
-        return done.isEmpty()
+    private String scriptFor(List<AppliedMigration> applied) {
+        return applied.isEmpty()
                 ? "PostgresStore.script()"
                 : "PostgresStore.upgradeScript(\"" + schema() + "\", "
-                        + done.get(done.size() - 1).version() + ")";
+                        + applied.get(applied.size() - 1).version() + ")";
     }
 
     private void refuseForeignObjects() {
@@ -107,55 +107,56 @@ final class Migrations {
         }
     }
 
-    private void compare(List<Migration> wanted, List<Done> done) {
-        if (!done.isEmpty() && !done.get(0).script().equals(wanted.get(0).script())) {
+    private void compare(List<Migration> wanted, List<AppliedMigration> applied) {
+        if (!applied.isEmpty() && !applied.get(0).script().equals(wanted.get(0).script())) {
             throw new StartRefusedException("schema " + schema() + " holds another application's Flyway history, which"
-                    + " begins with " + done.get(0).script() + OWN_SCHEMA);
+                    + " begins with " + applied.get(0).script() + OWN_SCHEMA);
         }
-        if (done.size() > wanted.size()) {
-            Done newest = done.get(done.size() - 1);
+        if (applied.size() > wanted.size()) {
+            AppliedMigration newest = applied.get(applied.size() - 1);
             throw new StartRefusedException("schema " + schema() + " is at version " + newest.version()
                     + ", newer than this release, which knows version "
                     + wanted.get(wanted.size() - 1).version() + ": upgrade fanout-postgres in this process");
         }
-        for (int i = 0; i < done.size(); i++) {
-            compare(wanted.get(i), done.get(i));
+        for (int i = 0; i < applied.size(); i++) {
+            compare(wanted.get(i), applied.get(i));
         }
     }
 
-    private void compare(Migration wanted, Done done) {
-        if (!done.success()) {
-            throw new StartRefusedException("migration " + done.script() + " of schema " + schema()
+    private void compare(Migration wanted, AppliedMigration applied) {
+        if (!applied.success()) {
+            throw new StartRefusedException("migration " + applied.script() + " of schema " + schema()
                     + " once failed: see its row in " + schema() + "." + HISTORY + ", repair, and remove the row");
         }
-        if (!done.version().equals(wanted.version()) || done.checksum() != wanted.checksum()) {
-            throw new StartRefusedException("schema " + schema() + " was made by " + done.script() + " with checksum "
-                    + done.checksum() + ", this release has " + wanted.script() + " with " + wanted.checksum()
+        if (!applied.version().equals(wanted.version()) || applied.checksum() != wanted.checksum()) {
+            throw new StartRefusedException("schema " + schema() + " was made by " + applied.script()
+                    + " with checksum "
+                    + applied.checksum() + ", this release has " + wanted.script() + " with " + wanted.checksum()
                     + ": use the release that made it, or another schema");
         }
     }
 
-    private List<Done> readHistory(ServerInfo serverInfo) {
+    private List<AppliedMigration> readHistory(ServerInfo serverInfo) {
         if (!serverInfo.mayUse()) {
             throw Privileges.refused(storeContext, serverInfo.role(), "usage on schema " + schema());
         }
         try {
             return storeContext.sessions().autocommit("reading the schema's history", this::readHistory);
         } catch (FanoutException e) {
-            throw Privileges.orElse(storeContext, serverInfo.role(), e);
+            throw Privileges.toStartFailure(storeContext, serverInfo.role(), e);
         }
     }
 
-    private List<Done> readHistory(Connection connection) throws SQLException {
-        List<Done> done = new ArrayList<>();
+    private List<AppliedMigration> readHistory(Connection connection) throws SQLException {
+        List<AppliedMigration> applied = new ArrayList<>();
         try (PreparedStatement read =
                         connection.prepareStatement(storeContext.statements().get("schema/read-history"));
                 ResultSet row = read.executeQuery()) {
             while (row.next()) {
-                done.add(new Done(row.getString(1), row.getString(2), row.getInt(3), row.getBoolean(4)));
+                applied.add(new AppliedMigration(row.getString(1), row.getString(2), row.getInt(3), row.getBoolean(4)));
             }
         }
-        return done;
+        return applied;
     }
 
     private void migrate(ServerInfo serverInfo, List<Migration> wanted, boolean fresh) {
@@ -195,8 +196,8 @@ final class Migrations {
     private void applyDirectly(ServerInfo serverInfo, List<Migration> wanted, int count) {
         DdlScript script = new DdlScript(storeContext.schema());
         Statements statements = storeContext.statements();
-        storeContext.sessions().shared("migrating schema " + schema(), (connection, limit) -> {
-            limit.lend(MigrationConnections.ANSWER);
+        storeContext.sessions().sharedTransaction("migrating schema " + schema(), (connection, limit) -> {
+            limit.useForApplication(MigrationConnections.NETWORK_TIMEOUT);
             limit.options().suspend();
             try (Statement statement = connection.createStatement()) {
                 statement.setEscapeProcessing(false);
@@ -207,9 +208,9 @@ final class Migrations {
                 if (!serverInfo.hasHistory()) {
                     statement.execute(script.historyTable());
                 }
-                List<Done> done = readHistory(connection);
-                compare(wanted, done);
-                return done.size() < count && statement.execute(script.migrations(done.size(), count));
+                List<AppliedMigration> applied = readHistory(connection);
+                compare(wanted, applied);
+                return applied.size() < count && statement.execute(script.migrations(applied.size(), count));
             }
         });
     }

@@ -23,7 +23,7 @@ final class SchemaChecks {
 
     void check(ServerInfo serverInfo) {
         storeContext.sessions().autocommit("checking the schema", connection -> {
-            checkRights(connection, serverInfo);
+            checkPrivileges(connection, serverInfo);
             checkSequences(connection);
             return true;
         });
@@ -36,7 +36,7 @@ final class SchemaChecks {
         });
     }
 
-    private void checkRights(Connection connection, ServerInfo serverInfo) throws SQLException {
+    private void checkPrivileges(Connection connection, ServerInfo serverInfo) throws SQLException {
         refuseIfAny(column(connection, "schema/missing-rights"), serverInfo);
     }
 
@@ -51,21 +51,21 @@ final class SchemaChecks {
     }
 
     private void checkSequences(Connection connection) throws SQLException {
-        List<String> odd = column(connection, "schema/odd-sequences");
-        if (!odd.isEmpty()) {
+        List<String> misconfigured = column(connection, "schema/odd-sequences");
+        if (!misconfigured.isEmpty()) {
             throw new StartRefusedException("sequences of schema "
                     + storeContext.schema().value()
                     + " must have CACHE 1, INCREMENT 1 and NO CYCLE, or the order of ids"
-                    + " would no longer be the order of commits; but: " + String.join(", ", odd)
+                    + " would no longer be the order of commits; but: " + String.join(", ", misconfigured)
                     + ". Use ALTER SEQUENCE .. CACHE 1 INCREMENT 1 NO CYCLE, and open again");
         }
     }
 
     List<String> column(Connection connection, String statement) throws SQLException {
         List<String> values = new ArrayList<>();
-        try (PreparedStatement ask =
+        try (PreparedStatement query =
                         connection.prepareStatement(storeContext.statements().get(statement));
-                ResultSet row = ask.executeQuery()) {
+                ResultSet row = query.executeQuery()) {
             while (row.next()) {
                 values.add(row.getString(1));
             }

@@ -26,7 +26,7 @@ public final class StoreOpener {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreOpener.class);
 
-    private static final Duration MEET = Duration.ofSeconds(10);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
     private final BoundedConnector pool = new BoundedConnector("opening");
     private final StoreContext storeContext;
@@ -34,9 +34,9 @@ public final class StoreOpener {
     private final SchemaChecks checks;
     private final LayoutRegistry layoutRegistry;
     /** Whether an earlier attempt found the database unavailable, so that the engine is now waiting for it. */
-    private volatile boolean awaited;
+    private volatile boolean waitingForDatabase;
 
-    private volatile boolean told;
+    private volatile boolean standbyLogged;
 
     public StoreOpener(StoreContext storeContext, MigrationMode mode) {
         this.storeContext = storeContext;
@@ -49,47 +49,47 @@ public final class StoreOpener {
     public Layout open(Declaration declaration) {
         storeContext.declare(declaration);
         try {
-            return openAtOnce(declaration);
+            return openOnce(declaration);
         } catch (StoreUnavailableException e) {
-            awaited = true;
+            waitingForDatabase = true;
             throw e;
         }
     }
 
-    private Layout openAtOnce(Declaration declaration) {
-        meet();
+    private Layout openOnce(Declaration declaration) {
+        checkConnectivity();
         ServerInfo serverInfo = ServerInfo.read(storeContext).check();
-        migrations.bringUp(serverInfo);
+        migrations.migrateOrValidate(serverInfo);
         checks.check(serverInfo);
         new SequenceRepair(storeContext).prepare(serverInfo);
         return register(serverInfo, declaration);
     }
 
     /**
-     * Checks connectivity within {@link #MEET}, whatever the pool's timeout, because the application's startup waits
+     * Checks connectivity within {@link #CONNECT_TIMEOUT}, whatever the pool's timeout, because the application's startup waits
      * for it. A standby on the first attempt means a wrong address. A standby after an outage may be about to be
      * promoted.
      */
-    private void meet() {
-        try (Connection connection = pool.connect(storeContext.sessions()::borrow, MEET)) {
-            StandbyGuard.refuse(connection);
+    private void checkConnectivity() {
+        try (Connection connection = pool.connect(storeContext.sessions()::borrow, CONNECT_TIMEOUT)) {
+            StandbyGuard.requirePrimary(connection);
         } catch (SQLException e) {
             if (SqlFailures.readOnly(e)) {
-                refuseOrTell();
+                refuseOrWarnAboutStandby();
             }
-            if (SqlFailures.refusesLogin(e) && !awaited) {
+            if (SqlFailures.refusesLogin(e) && !waitingForDatabase) {
                 throw new StartRefusedException("the server refuses the login: " + SqlFailures.reason(e), e);
             }
             throw SqlFailures.of("opening the store", e);
         }
     }
 
-    private void refuseOrTell() {
-        if (!awaited) {
+    private void refuseOrWarnAboutStandby() {
+        if (!waitingForDatabase) {
             throw new StartRefusedException(StandbyGuard.REFUSED);
         }
-        if (!told) {
-            told = true;
+        if (!standbyLogged) {
+            standbyLogged = true;
             LOG.warn("the server is a standby; the engine waits until it is promoted or the primary is reachable");
         }
     }
@@ -111,7 +111,7 @@ public final class StoreOpener {
                             "registering streams and children",
                             connection -> layoutRegistry.register(connection, declaration));
         } catch (FanoutException e) {
-            throw Privileges.orElse(storeContext, serverInfo.role(), e);
+            throw Privileges.toStartFailure(storeContext, serverInfo.role(), e);
         }
     }
 }

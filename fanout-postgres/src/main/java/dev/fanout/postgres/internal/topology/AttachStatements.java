@@ -67,8 +67,8 @@ public final class AttachStatements {
      * Attaches a new or previously detached child, and returns whether it did. Keeps the previous generation: otherwise
      * the child would write to a new generation of its store while readers still use the old one.
      */
-    boolean attachAgain(Connection connection, Declaration.Child child) throws SQLException {
-        OptionalInt before = forget(connection, child.name());
+    boolean reattach(Connection connection, Declaration.Child child) throws SQLException {
+        OptionalInt before = deleteDetached(connection, child.name());
         boolean attached = attach(connection, child, before.orElse(0));
         if (attached && before.isPresent()) {
             update(connection, "topology/raise-tokens", child.name());
@@ -76,7 +76,7 @@ public final class AttachStatements {
         return attached;
     }
 
-    private OptionalInt forget(Connection connection, String child) throws SQLException {
+    private OptionalInt deleteDetached(Connection connection, String child) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/forget-detached"))) {
             Parameters.of(statement).add(child);
             try (ResultSet row = statement.executeQuery()) {
@@ -146,14 +146,14 @@ public final class AttachStatements {
     boolean detach(Connection connection, String child) throws SQLException {
         boolean detached = any(connection, "topology/detach-child", child);
         if (detached) {
-            callOff(connection, child);
+            cancelRebuild(connection, child);
             update(connection, "topology/raise-tokens", child);
         }
         return detached;
     }
 
     /** Cancels a child's rebuild, and returns whether one was running. The child's stream must be locked. */
-    public boolean callOff(Connection connection, String child) throws SQLException {
+    public boolean cancelRebuild(Connection connection, String child) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/cancel-rebuild"))) {
             Parameters.of(statement).add(child);
             try (ResultSet row = statement.executeQuery()) {
@@ -188,7 +188,7 @@ public final class AttachStatements {
     }
 
     /** Throws if the child's stream has more children than the limit. */
-    public void checkRoom(Connection connection, String child) throws SQLException {
+    public void checkChildLimit(Connection connection, String child) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/count-siblings"))) {
             Parameters.of(statement).add(child);
             try (ResultSet row = statement.executeQuery()) {

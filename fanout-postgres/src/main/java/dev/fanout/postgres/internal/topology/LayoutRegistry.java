@@ -58,7 +58,7 @@ public final class LayoutRegistry {
         }
     }
 
-    private record Stored(List<Layout.Stream> streams, List<StoredChild> children) {
+    private record StoredLayout(List<Layout.Stream> streams, List<StoredChild> children) {
 
         boolean hasStream(StreamSpec declared) {
             return streams.stream().anyMatch(s -> s.name().equals(declared.name()));
@@ -116,12 +116,12 @@ public final class LayoutRegistry {
      */
     public Layout register(Connection connection, Declaration declaration) throws SQLException {
         begin(connection);
-        Stored before = read(connection);
+        StoredLayout before = read(connection);
         check(before, declaration);
         if (before.hasAll(declaration)) {
             return before.layout();
         }
-        Set<Integer> numbering = addStreams(connection, before, declaration);
+        Set<Integer> sequenceLanes = addStreams(connection, before, declaration);
         List<StreamSpec> changed = changed(before, declaration);
         attachStatements.lock(
                 connection,
@@ -129,10 +129,10 @@ public final class LayoutRegistry {
                 changed.stream().map(StreamSpec::name).toList());
         setRetentions(connection, changed);
         addChildren(connection, before, declaration);
-        endRelays(connection, numbering);
+        fenceRelays(connection, sequenceLanes);
         setFilters(connection, before, declaration);
         // Another process may have registered different settings first.
-        Stored after = read(connection);
+        StoredLayout after = read(connection);
         check(after, declaration);
         Layout layout = after.layout();
         layout.checkNumberOfChildren();
@@ -150,25 +150,26 @@ public final class LayoutRegistry {
      * Inserts streams in name order, so that concurrent processes cannot deadlock. Returns the lanes that gained a
      * stream with tenant sequence numbers.
      */
-    private Set<Integer> addStreams(Connection connection, Stored before, Declaration declaration) throws SQLException {
+    private Set<Integer> addStreams(Connection connection, StoredLayout before, Declaration declaration)
+            throws SQLException {
         List<StreamSpec> missing = declaration.streams().stream()
                 .filter(declared -> !before.hasStream(declared))
                 .sorted(Comparator.comparing(StreamSpec::name))
                 .toList();
-        Set<Integer> numbering = new TreeSet<>();
+        Set<Integer> sequenceLanes = new TreeSet<>();
         for (StreamSpec stream : missing) {
             boolean isNew = addStream(connection, stream, declaration.settings());
             if (isNew && stream.partitioner() == StreamSpec.Partitioner.TENANT) {
-                numbering.add(stream.lane());
+                sequenceLanes.add(stream.lane());
             }
         }
-        return numbering;
+        return sequenceLanes;
     }
 
     /**
      * Fences the relays of these lanes, which would otherwise publish the new streams without tenant sequence numbers.
      */
-    private void endRelays(Connection connection, Set<Integer> lanes) throws SQLException {
+    private void fenceRelays(Connection connection, Set<Integer> lanes) throws SQLException {
         if (lanes.isEmpty()) {
             return;
         }
@@ -191,20 +192,20 @@ public final class LayoutRegistry {
         }
     }
 
-    private static List<Declaration.Child> missing(Stored before, Declaration declaration) {
+    private static List<Declaration.Child> missing(StoredLayout before, Declaration declaration) {
         return declaration.children().stream()
                 .filter(declared -> !before.hasChild(declared))
                 .sorted(Comparator.comparing(Declaration.Child::name))
                 .toList();
     }
 
-    private void addChildren(Connection connection, Stored before, Declaration declaration) throws SQLException {
+    private void addChildren(Connection connection, StoredLayout before, Declaration declaration) throws SQLException {
         for (Declaration.Child child : missing(before, declaration)) {
             attachStatements.attach(connection, child);
         }
     }
 
-    private void setFilters(Connection connection, Stored before, Declaration declaration) throws SQLException {
+    private void setFilters(Connection connection, StoredLayout before, Declaration declaration) throws SQLException {
         List<Declaration.Child> changed = declaration.children().stream()
                 .filter(declared -> before.hasChild(declared) && !before.hasFilter(declared))
                 .sorted(Comparator.comparing(Declaration.Child::name))
@@ -217,7 +218,7 @@ public final class LayoutRegistry {
         }
     }
 
-    private static List<StreamSpec> changed(Stored before, Declaration declaration) {
+    private static List<StreamSpec> changed(StoredLayout before, Declaration declaration) {
         return declaration.streams().stream()
                 .filter(declared -> before.hasStream(declared) && !before.hasRetention(declared))
                 .sorted(Comparator.comparing(StreamSpec::name))
@@ -252,7 +253,7 @@ public final class LayoutRegistry {
 
     /** Throws if the declaration of a child conflicts with its stored attachment. */
     void check(Connection connection, Declaration.Child declared) throws SQLException {
-        Stored stored = read(connection);
+        StoredLayout stored = read(connection);
         stored.layout().checkTree(List.of(declared));
         stored.children().stream()
                 .filter(known -> !known.detached() && known.attachment().child().equals(declared.name()))
@@ -271,7 +272,7 @@ public final class LayoutRegistry {
                 declared.name(), declared.delay(), known.attachment().delay());
     }
 
-    private static void check(Stored stored, Declaration declaration) {
+    private static void check(StoredLayout stored, Declaration declaration) {
         for (Layout.Stream stream : stored.streams()) {
             declaration.streams().stream()
                     .filter(declared -> declared.name().equals(stream.name()))
@@ -318,9 +319,9 @@ public final class LayoutRegistry {
     }
 
     /** Reads attachments before streams, so that the result contains the stream of every attachment. */
-    private Stored read(Connection connection) throws SQLException {
+    private StoredLayout read(Connection connection) throws SQLException {
         List<StoredChild> children = readChildren(connection);
-        return new Stored(readStreams(connection), children);
+        return new StoredLayout(readStreams(connection), children);
     }
 
     private List<Layout.Stream> readStreams(Connection connection) throws SQLException {

@@ -68,10 +68,10 @@ public final class PostgresAttachments implements Attachments {
 
     @Override
     public boolean attach(Declaration.Child child) {
-        return changing("attaching " + child.name(), connection -> {
+        return changeAndNotify("attaching " + child.name(), connection -> {
             attachStatements.lock(connection, List.of(child), List.of());
             layoutRegistry.check(connection, child);
-            return attachStatements.attachAgain(connection, child);
+            return attachStatements.reattach(connection, child);
         });
     }
 
@@ -95,12 +95,12 @@ public final class PostgresAttachments implements Attachments {
 
     @Override
     public boolean detach(String child) {
-        return changing("detaching " + child, connection -> {
+        return changeAndNotify("detaching " + child, connection -> {
             // MUST come first: otherwise the loop below would miss a rebuild that starts concurrently.
             attachStatements.lockAllStreams(connection);
             boolean detached = attachStatements.detach(connection, child);
             for (String below : Upstream.below(child, layoutRegistry.children(connection))) {
-                attachStatements.callOff(connection, below);
+                attachStatements.cancelRebuild(connection, below);
             }
             return detached;
         });
@@ -108,7 +108,7 @@ public final class PostgresAttachments implements Attachments {
 
     @Override
     public boolean pause(String child, boolean paused) {
-        return changing((paused ? "pausing " : "resuming ") + child, connection -> {
+        return changeAndNotify((paused ? "pausing " : "resuming ") + child, connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/pause-child"))) {
                 Parameters.of(statement).add(paused).add(child).add(paused);
                 return MultiResults.of(statement).any();
@@ -118,15 +118,15 @@ public final class PostgresAttachments implements Attachments {
 
     @Override
     public boolean delay(String child, Duration delay) {
-        return changing("delaying " + child, connection -> attachStatements.delay(connection, child, delay));
+        return changeAndNotify("delaying " + child, connection -> attachStatements.delay(connection, child, delay));
     }
 
     @Override
     public boolean restored(String cause, boolean certain) {
-        return changing("beginning another incarnation", connection -> {
+        return changeAndNotify("beginning another incarnation", connection -> {
             // Before any row lock: a repair waits for the writers, and a writer may be waiting for such a row.
             sequenceRepair.checkSequences(connection);
-            boolean begun = begun(connection, cause, certain);
+            boolean begun = beginIncarnation(connection, cause, certain);
             if (begun) {
                 sequenceRepair.checkAllSequences(connection);
                 update(connection, "topology/doubt-children");
@@ -137,7 +137,7 @@ public final class PostgresAttachments implements Attachments {
         });
     }
 
-    private boolean begun(Connection connection, String cause, boolean certain) throws SQLException {
+    private boolean beginIncarnation(Connection connection, String cause, boolean certain) throws SQLException {
         String sql = statements.chain("jdbc/plan-by-index", "topology/lock-incarnations", "topology/begin-incarnation");
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             Parameters.of(statement)
@@ -155,13 +155,13 @@ public final class PostgresAttachments implements Attachments {
     }
 
     /** Runs a change in a durable transaction, and notifies all nodes if it changed anything. */
-    private boolean changing(String what, Sessions.Step<Boolean, RuntimeException> change) {
+    private boolean changeAndNotify(String what, Sessions.Step<Boolean, RuntimeException> change) {
         String channel = storeContext.channelNames().released();
         return sessions.<Boolean, RuntimeException>transaction(what, connection -> {
             begin(connection);
             boolean changed = change.on(connection);
             if (changed) {
-                tell(connection, channel);
+                notifyNodes(connection, channel);
             }
             return changed;
         });
@@ -173,7 +173,7 @@ public final class PostgresAttachments implements Attachments {
         }
     }
 
-    private void tell(Connection connection, String channel) throws SQLException {
+    private void notifyNodes(Connection connection, String channel) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/notify-released"))) {
             Parameters.of(statement).add(channel);
             statement.execute();
@@ -205,7 +205,7 @@ public final class PostgresAttachments implements Attachments {
             attachStatements.detach(connection, child);
         }
         if (!dependents.children().isEmpty()) {
-            tell(connection, channel);
+            notifyNodes(connection, channel);
             return new Deletion.Going(0);
         }
         for (String removal : REMOVALS) {
@@ -214,8 +214,8 @@ public final class PostgresAttachments implements Attachments {
                 return new Deletion.Going(removed);
             }
         }
-        forget(connection, stream);
-        tell(connection, channel);
+        deleteStreamRow(connection, stream);
+        notifyNodes(connection, channel);
         return new Deletion.Gone();
     }
 
@@ -239,7 +239,7 @@ public final class PostgresAttachments implements Attachments {
         }
     }
 
-    private void forget(Connection connection, int stream) throws SQLException {
+    private void deleteStreamRow(Connection connection, int stream) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/forget-stream"))) {
             Parameters.of(statement).add(stream).add(stream).add(stream);
             statement.executeUpdate();
@@ -278,7 +278,7 @@ public final class PostgresAttachments implements Attachments {
     }
 
     private long sweep(Connection connection, int attachment, int limit) throws SQLException {
-        if (!confirmed(connection, attachment)) {
+        if (!confirmOrphan(connection, attachment)) {
             return 0;
         }
         long removed = 0;
@@ -291,7 +291,7 @@ public final class PostgresAttachments implements Attachments {
         return removed;
     }
 
-    private boolean confirmed(Connection connection, int attachment) throws SQLException {
+    private boolean confirmOrphan(Connection connection, int attachment) throws SQLException {
         String sql = statements.chain("jdbc/begin-engine", "topology/confirm-orphan");
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             Parameters.of(statement)

@@ -40,7 +40,7 @@ public final class SequenceRepair {
         try {
             adoptAndCheck();
         } catch (SqlFailedException e) {
-            throw Privileges.orElse(storeContext, serverInfo.role(), e);
+            throw Privileges.toStartFailure(storeContext, serverInfo.role(), e);
         }
     }
 

@@ -149,7 +149,7 @@ class RollupTest {
             others.commit();
             SortedMap<EntityRef, Share> second = Changes.newest(
                     List.of(Events.of(part("a"), 2, "bremen", null)), event -> Contribution.to(event.type()));
-            Map<EntityRef, Share> read = tables.held(second.keySet(), late);
+            Map<EntityRef, Share> read = tables.readShares(second.keySet(), late);
             for (long version = 3; version < 5; version++) {
                 rollup.apply(Events.of(part("a"), version, "hamburg", null), others);
                 others.commit();

@@ -23,8 +23,10 @@ class ParkedWarningsTest {
     void the_first_failure_of_a_projection_is_logged_with_its_stack_trace() throws Exception {
         VirtualPlatform time = VirtualPlatform.seeded(1);
         MemoryDatabase database = MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.EPOCH));
-        Fanout<MemoryTransaction> fanout = Fanout.builder(database.connect(time)).stream("assets", s -> s.entities("asset"))
-                .child("search", c -> c.of("assets").projection(event -> brokenHandler())).build();
+        Fanout<MemoryTransaction> fanout = Fanout.builder(database.connect(time)).stream(
+                        "assets", s -> s.entities("asset"))
+                .child("search", c -> c.of("assets").projection(event -> brokenHandler()))
+                .build();
 
         try (Warnings warnings = new Warnings()) {
             fanout.start();

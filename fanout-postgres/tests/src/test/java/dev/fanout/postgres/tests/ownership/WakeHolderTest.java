@@ -51,7 +51,7 @@ class WakeHolderTest {
         holder = database.connect();
         ChannelNames names = new ChannelNames(database.name(), new SchemaName("fanout"));
         try (PreparedStatement lock = holder.prepareStatement("select pg_advisory_lock(?)")) {
-            lock.setLong(1, names.key(0));
+            lock.setLong(1, names.wakeLockKey(0));
             lock.execute();
         }
     }

@@ -55,14 +55,14 @@ class WaitingElsewhereTest {
             Appended made = api.inTransaction(tx -> api.append(tx, Engines.renamed("x")));
             CompletableFuture<Applied> waiting =
                     CompletableFuture.supplyAsync(() -> api.awaitApplied(Engines.CHILD, made, Engines.PATIENCE));
-            until(names.called(), ear);
-            until(names.answered(), ear);
+            until(names.awaitRequests(), ear);
+            until(names.awaitReplies(), ear);
             assertThat(waiting).isNotDone();
 
             held.countDown();
 
             assertThat(waiting.get()).isEqualTo(Applied.APPLIED);
-            until(names.answered(), ear);
+            until(names.awaitReplies(), ear);
             mark(ear);
             for (int i = 0; i < 20; i++) {
                 Engines.append(api, "x");
@@ -75,7 +75,7 @@ class WaitingElsewhereTest {
     private Connection ear() throws SQLException {
         Connection ear = database.connect();
         try (Statement statement = ear.createStatement()) {
-            for (String channel : List.of(names.called(), names.answered(), MARK)) {
+            for (String channel : List.of(names.awaitRequests(), names.awaitReplies(), MARK)) {
                 statement.execute("listen " + channel);
             }
         }

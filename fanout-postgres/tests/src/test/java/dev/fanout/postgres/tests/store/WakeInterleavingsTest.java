@@ -205,7 +205,7 @@ class WakeInterleavingsTest {
             execute(
                     slow,
                     "select pg_advisory_lock_shared("
-                            + parts.storeContext.channelNames().key(0) + ")");
+                            + parts.storeContext.channelNames().wakeLockKey(0) + ")");
             assertThat(parts.wakes.hold(0)).isFalse();
             await().atMost(Duration.ofSeconds(15))
                     .until(() -> database.number("select count(*) from pg_stat_activity"
@@ -258,7 +258,7 @@ class WakeInterleavingsTest {
 
     @Test
     void a_dead_nodes_lock_is_ended_and_taken_over() throws Exception {
-        long key = parts.storeContext.channelNames().key(0);
+        long key = parts.storeContext.channelNames().wakeLockKey(0);
         try (Connection dead = database.connect();
                 var statement = dead.prepareStatement("select pg_advisory_lock(?)")) {
             statement.setLong(1, key);

@@ -23,7 +23,8 @@ enum BrokenEngine {
     CURSOR_PASSES_PENDING(
             "the cursor passes a record that is not settled",
             "dev.fanout.internal.delivery.SlabPlan",
-            " && fates[settled] != Disposition.PENDING",
+            " && dispositions[settled] != Disposition.PENDING
+&& dispositions[i] != Disposition.PENDING",
             ""),
 
     GATE_OFF_BY_ONE(

@@ -11,21 +11,21 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Runs tasks in parallel and waits for all of them. The calling thread runs tasks too, so they complete even if the
  * executor is shut down or the system cannot create threads.
  */
-final class TogetherTasks {
+final class ParallelTasks {
 
     private final List<Runnable> tasks;
     private final AtomicInteger next = new AtomicInteger();
-    private final CountDownLatch open;
+    private final CountDownLatch remaining;
 
-    TogetherTasks(List<Runnable> tasks) {
+    ParallelTasks(List<Runnable> tasks) {
         this.tasks = List.copyOf(tasks);
-        this.open = new CountDownLatch(tasks.size());
+        this.remaining = new CountDownLatch(tasks.size());
     }
 
     void run(Executor helpers, int atOnce) {
         int wanted = Math.min(atOnce, tasks.size()) - 1;
-        for (int i = 0; i < wanted && open.getCount() > 0; i++) {
-            if (!begin(helpers)) {
+        for (int i = 0; i < wanted && remaining.getCount() > 0; i++) {
+            if (!tryStartHelper(helpers)) {
                 break;
             }
         }
@@ -33,7 +33,7 @@ final class TogetherTasks {
         awaitOthers();
     }
 
-    private boolean begin(Executor helpers) {
+    private boolean tryStartHelper(Executor helpers) {
         try {
             helpers.execute(this::work);
             return true;
@@ -47,7 +47,7 @@ final class TogetherTasks {
             try {
                 tasks.get(i).run();
             } finally {
-                open.countDown();
+                remaining.countDown();
             }
         }
     }
@@ -57,7 +57,7 @@ final class TogetherTasks {
         boolean interrupted = false;
         while (true) {
             try {
-                open.await();
+                remaining.await();
                 break;
             } catch (InterruptedException e) {
                 interrupted = true;

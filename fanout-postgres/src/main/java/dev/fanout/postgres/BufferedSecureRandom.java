@@ -8,7 +8,7 @@ import java.security.SecureRandom;
  * A cryptographic random source that buffers 2 KiB. Every event id takes two numbers, and the buffer avoids a system
  * call for each. Thread-safe.
  */
-final class Randomness {
+final class BufferedSecureRandom {
 
     private static final int PAGE = 2_048;
 
