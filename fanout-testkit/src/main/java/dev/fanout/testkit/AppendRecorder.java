@@ -18,21 +18,19 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A store for unit tests of code that appends, without a database: build the application's own {@code Fanout} on it, hand
- * any transaction handle to {@code append} (null will do), and look at what was appended.
+ * Records appends in memory, for unit tests without a database. Build the application's {@code Fanout} on this store,
+ * pass any transaction handle to {@code append} (null is allowed), and assert on the recorded events.
  *
  * <pre>{@code
  * AppendRecorder<Connection> recorder = AppendRecorder.create();
  * Fanout<Connection> fanout = Fanout.builder(recorder).stream("assets", s -> s.entities("asset")).build();
- *
  * new RenameAsset(fanout).run(null, "42", "pump-7");
- *
  * assertThat(recorder.events()).extracting(Event::type).containsExactly("asset.renamed");
  * }</pre>
  *
- * <p>Each append is a transaction of its own and is committed at once, so versions grow, a wrong expected version is a
- * conflict, and a repeated key answers with the earlier append, as on PostgreSQL. It runs no children: don't start the
- * engine, {@link MemoryStore} is for that. Safe for use by many threads.
+ * <p>Each append commits immediately in its own transaction. As on PostgreSQL, versions increase, a wrong expected
+ * version causes a conflict, and a repeated idempotency key returns the earlier append. The recorder cannot run
+ * children, so do not start the engine; use {@link MemoryStore} for that. Thread-safe.
  *
  * @param <T> the application's transaction handle
  */
@@ -48,7 +46,7 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
     }
 
     /**
-     * Makes an empty recorder.
+     * Creates an empty recorder.
      *
      * @param <T> the application's transaction handle
      * @return the recorder
@@ -58,9 +56,9 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
     }
 
     /**
-     * Returns all that was appended.
+     * Returns all appended events.
      *
-     * @return the events: entities in the order in which they were first appended to, each with its events by version
+     * @return the events, grouped by entity in order of first append, and sorted by version within each entity
      */
     public List<Event> events() {
         synchronized (entities) {
@@ -69,10 +67,10 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
     }
 
     /**
-     * Returns what was appended to one entity.
+     * Returns the events appended to one entity.
      *
-     * @param entity which entity
-     * @return its events by version, empty if there are none
+     * @param entity the entity
+     * @return its events in version order, or an empty list
      */
     public List<Event> events(EntityRef entity) {
         return store.database().history(entity);
@@ -89,7 +87,7 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
                 "an append recorder has no children: build the engine without them, or use MemoryStore");
     }
 
-    /** Appends in transactions of its own, whatever handle it is given. */
+    /** Appends in its own transactions and ignores the caller's handle. */
     private final class Recording implements Appends<T> {
 
         @Override

@@ -2,12 +2,12 @@
 package dev.fanout.testkit;
 
 /**
- * The server's side of one connection, as {@code pg_stat_activity} shows it.
+ * A server process that serves one connection, as reported by {@code pg_stat_activity}.
  *
- * @param pid its process id on the server
- * @param application the application's name, empty if it gave none
- * @param state {@code active}, {@code idle}, {@code idle in transaction} ...
- * @param query the statement it runs, or ran last
+ * @param pid the process id on the server
+ * @param application the application name, or empty if the client set none
+ * @param state the state, such as {@code active}, {@code idle} or {@code idle in transaction}
+ * @param query the current or most recent statement
  */
 public record Backend(int pid, String application, String state, String query) {
 

@@ -13,12 +13,12 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * Another JVM that runs a main class of the test's class path: for what can't be tried within one process, such as its
- * death.
+ * Runs a main class from the test class path in a separate JVM, for tests that need a second process, such as crash
+ * tests.
  *
- * <p>The two talk by lines: the child prints, the test waits with {@link #awaitLine}; the test {@link #send sends},
- * the child reads standard input. Standard error is part of its output. The child ends at the latest when this JVM ends
- * in order, and on Linux however it ends. Safe for use by many threads.
+ * <p>Communication is line-based: {@link #awaitLine} waits for the child's output, which includes standard error, and
+ * {@link #send} writes to its standard input. The child is killed when this JVM shuts down normally, and on Linux also
+ * when this JVM is killed. Thread-safe.
  */
 public final class ChildJvm implements AutoCloseable {
 
@@ -32,7 +32,7 @@ public final class ChildJvm implements AutoCloseable {
     }
 
     /**
-     * A JVM to be configured before it starts.
+     * Creates a builder for a child JVM.
      *
      * @param main a class with a {@code main} method
      * @return a builder
@@ -41,31 +41,23 @@ public final class ChildJvm implements AutoCloseable {
         return new Builder(main.getName());
     }
 
-    /**
-     * The child's process id.
-     *
-     * @return the process id
-     */
+    /** {@return the child's process id} */
     public long pid() {
         return process.pid();
     }
 
-    /**
-     * Whether it runs, standing still included.
-     *
-     * @return false once it has ended
-     */
+    /** {@return whether the process is alive, even if paused} */
     public boolean isAlive() {
         return process.isAlive();
     }
 
     /**
-     * Waits for a line of output that contains a match, among those after the last line awaited.
+     * Waits for a matching line of output. The search starts after the previously awaited line.
      *
-     * @param regex what to look for
-     * @param limit how long to wait at most
+     * @param regex the pattern to find in a line
+     * @param limit the maximum time to wait
      * @return the match, with its groups
-     * @throws AssertionError with the child's output, if it ends or the limit passes without such a line
+     * @throws AssertionError if the child exits or the limit expires first; the message includes the child's output
      */
     public MatchResult awaitLine(String regex, Duration limit) {
         return process.awaitLine(Pattern.compile(regex), limit)
@@ -73,55 +65,53 @@ public final class ChildJvm implements AutoCloseable {
     }
 
     /**
-     * Sends a line to the child's standard input.
+     * Writes a line to the child's standard input.
      *
-     * @param line the line, without its end
+     * @param line the line, without a terminator
      */
     public void send(String line) {
         process.send(line);
     }
 
-    /** Kills it with SIGKILL and waits for its end: no shutdown hook runs, no buffer is flushed. */
+    /**
+     * Sends SIGKILL and waits for the process to exit. Its shutdown hooks do not run and its buffers are not flushed.
+     */
     public void kill() {
         process.kill();
     }
 
-    /** Asks it to end, with SIGTERM: its shutdown hooks run. */
+    /** Sends SIGTERM, which lets the child's shutdown hooks run. */
     public void terminate() {
         process.terminate();
     }
 
-    /** Makes it stand still with its connections open, as a long garbage collection or a frozen machine does. */
+    /** Suspends the process with its connections open, to simulate a long GC pause or a frozen machine. */
     public void pause() {
         Signal.STOP.sendTo(pid());
     }
 
-    /** Lets it go on. */
+    /** Resumes a paused process. */
     public void resume() {
         Signal.CONT.sendTo(pid());
     }
 
     /**
-     * Waits for its end.
+     * Waits for the process to exit.
      *
-     * @param limit how long to wait at most
-     * @return its exit code
-     * @throws AssertionError with its output, if it still runs then
+     * @param limit the maximum time to wait
+     * @return the exit code
+     * @throws AssertionError if the limit expires first; the message includes the child's output
      */
     public int awaitExit(Duration limit) {
         return process.awaitExit(limit).orElseThrow(() -> failure("still runs after " + limit));
     }
 
-    /**
-     * What it has printed so far.
-     *
-     * @return standard output and error, as they came
-     */
+    /** {@return the standard output and standard error received so far, interleaved} */
     public String output() {
         return process.output();
     }
 
-    /** Kills it if it still runs. */
+    /** Kills the process if it is still running. */
     @Override
     public void close() {
         kill();
@@ -143,10 +133,10 @@ public final class ChildJvm implements AutoCloseable {
         return new AssertionError(this + " " + what + state + ". Its output:\n" + output());
     }
 
-    /** What a child JVM is like before it starts. Not safe for use by many threads. */
+    /** Configures and starts a child JVM. Not thread-safe. */
     public static final class Builder {
 
-        /** It starts in half the time, and lives too briefly for the other compiler to pay. */
+        /** Halves startup time. The process is too short-lived to benefit from the C2 compiler. */
         private static final String ONE_COMPILER = "-XX:TieredStopAtLevel=1";
 
         private final String main;
@@ -158,8 +148,8 @@ public final class ChildJvm implements AutoCloseable {
         }
 
         /**
-         * Adds options of the JVM, such as {@code -Xmx128m}. Without any it starts fast and compiles only once, as short-lived
-         * processes should; {@code -XX:TieredStopAtLevel=4} is Java's own default.
+         * Adds JVM options, such as {@code -Xmx128m}. By default the child uses only the C1 compiler, for fast startup;
+         * {@code -XX:TieredStopAtLevel=4} restores Java's default.
          *
          * @param more the options
          * @return this builder
@@ -193,7 +183,7 @@ public final class ChildJvm implements AutoCloseable {
         }
 
         /**
-         * Starts the JVM; it need not have reached its main class when this returns.
+         * Starts the JVM. This method may return before the main class is running.
          *
          * @return the JVM
          */

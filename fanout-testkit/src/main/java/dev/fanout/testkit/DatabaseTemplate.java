@@ -5,9 +5,10 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 
 /**
- * A migrated database that is only ever copied: a copy costs tens of milliseconds, a migration ten times as much.
+ * A migrated database from which test databases are cloned. Cloning takes tens of milliseconds, about a tenth of the
+ * time of a migration.
  *
- * <p>Made by {@link PostgresServer#template}. Safe for use by many threads.
+ * <p>Created by {@link PostgresServer#template}. Thread-safe.
  */
 public final class DatabaseTemplate implements AutoCloseable {
 
@@ -33,15 +34,15 @@ public final class DatabaseTemplate implements AutoCloseable {
     }
 
     /**
-     * Copies the template.
+     * Clones the template.
      *
-     * @return a database of its own, dropped by its {@link TestDatabase#close() close}
+     * @return a new database, which {@link TestDatabase#close()} drops
      */
     public TestDatabase newDatabase() {
         return Databases.cloneOf(server, name);
     }
 
-    /** Drops the template; copies stay. */
+    /** Drops the template. Its clones are not affected. */
     @Override
     public void close() {
         Databases.drop(server, name);

@@ -13,10 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** What is done to whole databases, on connections of its own to the maintenance database. */
+/** Creates, clones and drops databases, using separate connections to the maintenance database. */
 final class Databases {
 
-    /** The server's own template, which nobody can be connected to: a copy is refused while anyone is. */
+    /** PostgreSQL refuses to clone a database with open connections; this template accepts none. */
     private static final String EMPTY = "template0";
 
     /** Work on one connection. */
@@ -52,7 +52,7 @@ final class Databases {
         return onMaintenance(server, connection -> listBackends(connection, database));
     }
 
-    /** Those that are still connected when the grace is over. */
+    /** Returns the backends that are still connected after the grace period. */
     static List<Backend> backendsAfter(PostgresServer server, String database, Duration grace) {
         long end = System.nanoTime() + grace.toNanos();
         return onMaintenance(server, connection -> {
@@ -77,7 +77,7 @@ final class Databases {
         });
     }
 
-    /** Refuses a server that answers on our port and is not ours. */
+    /** Fails if a different server is listening on the expected port. */
     static void requireDataDirectory(PostgresServer server, Path expected) {
         String actual = onMaintenance(server, connection -> {
             try (Statement show = connection.createStatement();

@@ -6,7 +6,7 @@ import java.util.List;
 import org.testcontainers.postgresql.PostgreSQLContainer;
 import org.testcontainers.utility.DockerImageName;
 
-/** A server in a container; the only class that knows Testcontainers, which is optional. */
+/** A server in a container. Only this class uses Testcontainers, which is an optional dependency. */
 final class DockerPostgres implements PostgresServer {
 
     private final PostgreSQLContainer container;

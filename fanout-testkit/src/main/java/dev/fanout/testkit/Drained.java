@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** Waits until nothing is on its way: the outbox is empty, and every child has examined all that was published. */
+/** Waits until the outbox is empty and every child has processed all published events. */
 public final class Drained {
 
     private static final Duration EVERY = Duration.ofMillis(20);
@@ -19,10 +19,10 @@ public final class Drained {
     /**
      * Waits until an engine is drained.
      *
-     * @param fanout the engine; its children are those that it declares, wherever they run
-     * @param timeout how long at the most
-     * @return the distances at the end, all zero
-     * @throws AssertionError if the time was up first, with the distances
+     * @param fanout the engine; all children that it declares are checked, on whichever node they run
+     * @param timeout the maximum time to wait
+     * @return the final status, in which every backlog is zero
+     * @throws AssertionError if the timeout expires first; the message includes the last status
      */
     public static Status await(Fanout<?> fanout, Duration timeout) {
         AtomicReference<Status> last = new AtomicReference<>(fanout.status());

@@ -3,11 +3,11 @@ package dev.fanout.testkit;
 
 import java.util.Map;
 
-/** What a server does before it acknowledges a commit. */
+/** Whether a server flushes a commit to disk before acknowledging it. */
 enum Durability {
-    /** Hands it to the operating system: syncs and full page images are only of use to who survives a crash. */
+    /** Disables fsync and full-page writes, which matter only for surviving an operating system crash. */
     NONE("off"),
-    /** Writes it to the disk: the settings of production. */
+    /** Flushes to disk, as in production. */
     FULL("on");
 
     private final String toDisk;
@@ -16,7 +16,7 @@ enum Durability {
         this.toDisk = toDisk;
     }
 
-    /** The settings of PostgreSQL that make it so. */
+    /** Returns the corresponding PostgreSQL settings. */
     Map<String, String> settings() {
         return Map.of("fsync", toDisk, "full_page_writes", toDisk, "synchronous_commit", "on");
     }

@@ -18,14 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A PostgreSQL server of a test's own, from binaries that come as a Maven artifact: nothing is installed, and it runs
- * as root and as an ordinary user.
+ * A dedicated PostgreSQL server for tests, run from binaries in a Maven artifact. It needs no installation and works as
+ * root or as an ordinary user.
  *
- * <p>The postmaster is a child process of this JVM, so that {@link #kill()} is a real SIGKILL and, on Linux, the server
- * ends when this JVM does, however that ends. It listens on the loopback interface only, on a port of its own that it
- * keeps over {@link #restart()}.
+ * <p>The postmaster is a child process of this JVM, so {@link #kill()} sends a real SIGKILL and, on Linux, the server
+ * exits even if this JVM is killed. It listens only on the loopback interface, on a free port that stays the same
+ * across {@link #restart()}.
  *
- * <p>Its methods may be called by any thread, one at a time.
+ * <p>Any thread may call its methods, but not concurrently.
  */
 public final class EmbeddedPostgres implements PostgresServer {
 
@@ -49,7 +49,7 @@ public final class EmbeddedPostgres implements PostgresServer {
     }
 
     /**
-     * Starts a server that is quick and forgets everything in a crash.
+     * Starts a fast, non-durable server, which may lose data in a crash.
      *
      * @return the server
      */
@@ -57,11 +57,7 @@ public final class EmbeddedPostgres implements PostgresServer {
         return builder().start();
     }
 
-    /**
-     * A server to be configured before it starts.
-     *
-     * @return a builder
-     */
+    /** {@return a builder for configuring a server} */
     public static Builder builder() {
         return new Builder();
     }
@@ -86,17 +82,13 @@ public final class EmbeddedPostgres implements PostgresServer {
         return "postgres";
     }
 
-    /**
-     * The port that it listens on, the same for its whole life.
-     *
-     * @return the port
-     */
+    /** {@return the listening port, which does not change on restart} */
     public int port() {
         return port;
     }
 
     /**
-     * The postmaster's process id.
+     * Returns the postmaster's process id.
      *
      * @return the process id
      * @throws IllegalStateException if the server is stopped
@@ -106,7 +98,7 @@ public final class EmbeddedPostgres implements PostgresServer {
     }
 
     /**
-     * Whether it runs, standing still included.
+     * Returns whether the server is running, even if paused.
      *
      * @return false after {@link #kill()}, {@link #stop()} and {@link #close()}
      */
@@ -115,30 +107,27 @@ public final class EmbeddedPostgres implements PostgresServer {
         return current != null && current.isAlive();
     }
 
-    /**
-     * What the server said since its last start.
-     *
-     * @return the last lines of its log
-     */
+    /** {@return the most recent lines of the server log since the last start} */
     public String log() {
         PostgresProcess current = process;
         return current == null ? "" : current.log();
     }
 
-    /** Kills postmaster and backends with SIGKILL: what was not on disk, and not acknowledged, may be gone. */
+    /** Kills the postmaster and backends with SIGKILL. Unacknowledged writes that were not yet on disk may be lost. */
     public void kill() {
         running().kill();
     }
 
-    /** Stops it in order: connections are ended, transactions rolled back, everything is written to disk. */
+    /** Performs a fast shutdown: closes connections, rolls back open transactions and flushes all data to disk. */
     public void stop() {
         running().shutDown(Signal.INT);
     }
 
     /**
-     * Starts it again on the same data and port, with crash recovery if it was killed; a running one is stopped first.
+     * Restarts the server with the same data and port, stopping it first if it is running. A killed server performs
+     * crash recovery.
      *
-     * @throws IllegalStateException with the server's log, if it does not start
+     * @throws IllegalStateException if the server does not start; the message includes its log
      */
     public void restart() {
         if (isRunning()) {
@@ -148,31 +137,31 @@ public final class EmbeddedPostgres implements PostgresServer {
         process = launch(port);
     }
 
-    /** Makes the whole server stand still with its connections open, as a frozen machine does. */
+    /** Suspends all server processes with their connections open, to simulate a frozen machine. */
     public void pause() {
         running().signalAll(Signal.STOP);
     }
 
-    /** Lets a server that stands still go on. */
+    /** Resumes a paused server. */
     public void resume() {
         running().signalAll(Signal.CONT);
     }
 
     /**
-     * Makes one backend (or the postmaster) stand still with its connection open.
+     * Suspends one backend, or the postmaster, with its connection open.
      *
-     * @param pid the process id, {@code pg_backend_pid()} of the connection
-     * @throws IllegalArgumentException if it is not a process of this server
+     * @param pid the process id, as returned by {@code pg_backend_pid()}
+     * @throws IllegalArgumentException if the process does not belong to this server
      */
     public void pause(long pid) {
         signal(pid, Signal.STOP);
     }
 
     /**
-     * Lets a backend (or the postmaster) that stands still go on.
+     * Resumes a paused backend or postmaster.
      *
      * @param pid the process id
-     * @throws IllegalArgumentException if it is not a process of this server
+     * @throws IllegalArgumentException if the process does not belong to this server
      */
     public void resume(long pid) {
         signal(pid, Signal.CONT);
@@ -187,7 +176,7 @@ public final class EmbeddedPostgres implements PostgresServer {
         hookRemoved = true;
     }
 
-    /** Stops it without ceremony and deletes its data. Closing again does nothing. */
+    /** Performs an immediate shutdown and deletes the data. Idempotent. */
     @Override
     public void close() {
         try {
@@ -225,7 +214,7 @@ public final class EmbeddedPostgres implements PostgresServer {
             try {
                 return launch(port);
             } catch (IllegalStateException e) {
-                // Between finding the port and listening on it somebody else may have taken it.
+                // Another process may have taken the port before the server could bind it.
                 if (attempt == 5 || Ports.isFree(port)) {
                     throw e;
                 }
@@ -271,7 +260,7 @@ public final class EmbeddedPostgres implements PostgresServer {
         return scratch.path().resolve("data");
     }
 
-    /** What a server is like before it starts. Not safe for use by many threads. */
+    /** Configures and starts a server. Not thread-safe. */
     public static final class Builder {
 
         private final Map<String, String> settings = new LinkedHashMap<>(Map.of("max_connections", "200"));
@@ -283,8 +272,8 @@ public final class EmbeddedPostgres implements PostgresServer {
         private Builder() {}
 
         /**
-         * Makes it write to disk before it acknowledges, as production does; its data then lie in the user's cache
-         * directory, since the temporary one may be memory. By default it does not.
+         * Makes the server flush commits to disk before acknowledging them, as in production. The data is then stored
+         * in the user's cache directory, because the temporary directory may be in memory. Off by default.
          *
          * @return this builder
          */
@@ -293,7 +282,7 @@ public final class EmbeddedPostgres implements PostgresServer {
         }
 
         /**
-         * Sets one of PostgreSQL's settings, over any that this class would choose.
+         * Sets a PostgreSQL setting, overriding any default of this class.
          *
          * @param name the setting's name, such as {@code wal_level}
          * @param value its value
@@ -305,7 +294,7 @@ public final class EmbeddedPostgres implements PostgresServer {
         }
 
         /**
-         * Chooses where its data directory is made.
+         * Sets the directory under which the data directory is created.
          *
          * @param parent a directory, created if it is missing
          * @return this builder
@@ -329,11 +318,11 @@ public final class EmbeddedPostgres implements PostgresServer {
         }
 
         /**
-         * Makes it a hot standby: it repeats all that another server of this class has written since its first start, and can
-         * only be read until {@code select pg_promote()} makes it a primary.
+         * Makes the server a hot standby of another embedded server. It replays the primary's WAL from the beginning
+         * and is read-only until {@code select pg_promote()} promotes it.
          *
-         * @param primary the port of the other server, or of a proxy before it. That server has all of its WAL yet: it was started
-         *     a moment ago, or with a large {@code wal_keep_size}
+         * @param primary the port of the primary, or of a proxy in front of it. The primary must still have all of its
+         *     WAL, so it must have just started or have a large {@code wal_keep_size}
          * @return this builder
          */
         public Builder standbyOf(int primary) {
@@ -345,7 +334,7 @@ public final class EmbeddedPostgres implements PostgresServer {
          * Starts the server.
          *
          * @return the server, ready for connections
-         * @throws IllegalStateException with the server's log, if it does not start
+         * @throws IllegalStateException if the server does not start; the message includes its log
          */
         public EmbeddedPostgres start() {
             Launcher launcher = Launcher.forPostgres();

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Makes events for unit tests of projections, as an engine would deliver them. */
+/** Creates events for unit tests of projections, in the form that an engine delivers. */
 public final class Events {
 
     private static final Codec CODEC = Codec.defaultCodec();
@@ -19,23 +19,23 @@ public final class Events {
     private Events() {}
 
     /**
-     * Makes an event.
+     * Creates an event.
      *
-     * @param entity which entity
-     * @param version the version that it made
-     * @param type what happened
-     * @param payload the facts, encoded by Jackson 3; may be null
-     * @return the event; its id is the same for the same entity and version
+     * @param entity the entity
+     * @param version the entity's version after this event
+     * @param type the event type
+     * @param payload the payload, encoded with Jackson 3; may be null
+     * @return the event, whose id is derived from the entity and version
      */
     public static Event of(EntityRef entity, long version, String type, @Nullable Object payload) {
         return event(entity, version, type, payload, false);
     }
 
     /**
-     * Makes a tombstone.
+     * Creates a tombstone.
      *
-     * @param entity which entity
-     * @param version the version that it made
+     * @param entity the entity
+     * @param version the entity's version after this event
      * @return the event, of type {@code <entity type>.deleted}
      */
     public static Event tombstone(EntityRef entity, long version) {

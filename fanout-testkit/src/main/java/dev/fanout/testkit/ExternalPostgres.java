@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A server that somebody else runs, named by a JDBC URL. */
+/** An externally managed server, identified by a JDBC URL. */
 final class ExternalPostgres implements PostgresServer {
 
     private static final Pattern FORM = Pattern.compile("(jdbc:postgresql://[^/]+/)([^?]+)(\\?.*)?");
@@ -20,7 +20,7 @@ final class ExternalPostgres implements PostgresServer {
     ExternalPostgres(String url) {
         Matcher parts = FORM.matcher(url);
         if (!parts.matches()) {
-            // The URL itself is not in the message: it may hold a password.
+            // The message omits the URL, which may contain a password.
             throw new IllegalStateException("The URL of the tests' server (fanout.test.jdbcUrl) is not of the form"
                     + " jdbc:postgresql://host:port/database?user=..&password=..");
         }
@@ -55,7 +55,7 @@ final class ExternalPostgres implements PostgresServer {
 
     @Override
     public void close() {
-        // Not ours to stop.
+        // The testkit did not start this server, so it does not stop it.
     }
 
     @Override

@@ -15,8 +15,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * A store with handles for faults around a real one: loses notifications, and stops the relay between two statements.
- * Safe for use by many threads.
+ * Wraps a store to inject faults: it can drop notifications and pause the relay between two statements. Thread-safe.
  *
  * @param <T> the transaction handle of the store
  */
@@ -28,7 +27,7 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
     private volatile boolean losing;
     private volatile Stop stop = Stop.open();
 
-    /** One stop of the relay. */
+    /** One pause of the relay. */
     private record Stop(CountDownLatch reached, CountDownLatch release) {
 
         static Stop open() {
@@ -45,27 +44,27 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
      * Wraps a store.
      *
      * @param <T> the transaction handle of the store
-     * @param store the real store; closed with this one
-     * @return a store without faults so far
+     * @param store the delegate, which is closed with this store
+     * @return a store with no faults enabled
      */
     public static <T> FaultyStore<T> around(Store<T> store) {
         return new FaultyStore<>(store);
     }
 
-    /** Loses every notification from now on, of appends and of publications. */
+    /** Drops all subsequent append and publication notifications. */
     public void loseNotifications() {
         losing = true;
     }
 
-    /** Delivers notifications again; those that were lost stay lost. */
+    /** Resumes delivering notifications. Dropped notifications are not redelivered. */
     public void deliverNotifications() {
         losing = false;
     }
 
     /**
-     * Stops the relay when it comes to its next look at the outbox, after whatever it has published before.
+     * Pauses the relay before its next poll of the outbox. A publication in progress completes first.
      *
-     * @return completes when the relay stands still
+     * @return a latch that opens when the relay has paused
      */
     public CountDownLatch stopRelay() {
         Stop next = new Stop(new CountDownLatch(1), new CountDownLatch(1));
@@ -73,7 +72,7 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
         return next.reached();
     }
 
-    /** Lets the relay go on. */
+    /** Resumes the relay. */
     public void releaseRelay() {
         stop.release().countDown();
     }
@@ -104,7 +103,7 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
         store.close();
     }
 
-    /** The outbox, with a place to stop at before each look. */
+    /** Blocks before each poll while the relay is paused. */
     private final class StoppableOutbox implements Outbox {
 
         @Override
@@ -135,7 +134,7 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
         }
     }
 
-    /** The wakes, but for those that are lost. */
+    /** Wraps each listener so that notifications can be dropped. */
     private final class LossyWakes implements Wakes {
 
         @Override
@@ -169,7 +168,7 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
         }
     }
 
-    /** Hears only what is not lost. */
+    /** Forwards notifications unless they are being dropped. */
     private final class Lossy implements Wakes.Hearer {
 
         private final Wakes.Hearer hearer;

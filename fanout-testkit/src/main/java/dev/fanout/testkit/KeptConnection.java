@@ -11,9 +11,9 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection for questions that follow each other closely, as those of a test that waits do: a new backend costs the server
- * many times what a question does. Unlike a pool it has no thread, asks before each use whether the server is still there, and
- * needs nobody to close it: the server does after a second. Safe for use by many threads; who finds it in use gets another.
+ * Caches one connection for queries in quick succession, such as a test's polling, because starting a backend costs far
+ * more than a query. Unlike a pool, it has no thread and need not be closed: the server closes the connection after one
+ * idle second. The connection is validated before each use. Thread-safe; concurrent callers get separate connections.
  */
 final class KeptConnection {
 
@@ -35,7 +35,7 @@ final class KeptConnection {
         }
     }
 
-    /** Closes the connection if nobody uses it; the next call opens one. */
+    /** Closes the connection if it is idle. The next query opens a new one. */
     void release() {
         close(idle.getAndSet(null));
     }

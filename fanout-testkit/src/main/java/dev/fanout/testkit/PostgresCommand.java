@@ -10,9 +10,7 @@ import java.util.Map;
  * The command line of a postmaster.
  *
  * @param program the path of {@code postgres}
- * @param data its data directory
- * @param port the port it listens on
- * @param settings its settings, of which the test's own win
+ * @param settings server settings, which override the defaults set here
  */
 record PostgresCommand(Path program, Path data, int port, Map<String, String> settings) {
 

@@ -21,10 +21,11 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * JUnit 5 extension that gives each test class a fresh, migrated database on a real PostgreSQL, and checks that the
- * class leaves nothing behind.
+ * JUnit 5 extension that gives each test class a fresh, migrated database on a real PostgreSQL server, and checks the
+ * class for leaked connections and threads.
  *
- * <p>Plain use is {@link FanoutTest @FanoutTest}. To migrate another schema, or for durable settings:
+ * <p>Most tests use {@link FanoutTest @FanoutTest}. To migrate another schema or use durable settings, register the
+ * extension:
  *
  * <pre>{@code
  * @RegisterExtension
@@ -35,17 +36,17 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * void an_order_is_found(TestDatabase database) { ... }
  * }</pre>
  *
- * <p>Constructors and methods of tests may take a {@link TestDatabase}, a {@link DataSource} or a {@link
- * PostgresServer}. The server starts with the first class that needs it and is shared by all classes of the run, see
- * {@link PostgresServer} for where it comes from; the database is a copy of a template migrated once per run, and is
- * shared by the class's methods and nested classes; {@link TestDatabase#reset()} gives one of them a fresh copy.
+ * <p>Test constructors and methods may take a {@link TestDatabase}, a {@link DataSource} or a {@link PostgresServer}.
+ * The server starts on first use and is shared by the whole run; {@link PostgresServer} describes how it is selected.
+ * The database is cloned from a template that is migrated once per run. The class's methods and nested classes share
+ * it; {@link TestDatabase#reset()} replaces it with a fresh clone.
  *
- * <p>After the class, its {@code @AfterAll} methods included, the extension fails it if two seconds later a connection
- * to the database is still open (pools made by {@link TestDatabase#pool} are closed by itself), or a thread that was
- * not there before is still alive: any that is not a daemon, and daemons whose name begins with {@code fanout}. Classes
- * that run in parallel can't be told apart by their threads.
+ * <p>After the class and its {@code @AfterAll} methods finish, the extension waits up to two seconds, then fails the
+ * class if a database connection is still open or a new thread is still alive. It closes pools from {@link
+ * TestDatabase#pool} itself. The thread check covers non-daemon threads and daemon threads whose name starts with
+ * {@code fanout}; it cannot distinguish the threads of classes that run in parallel.
  *
- * <p>Immutable; each method that changes something answers a new extension.
+ * <p>Immutable; each configuration method returns a new extension.
  */
 public final class PostgresExtension implements BeforeAllCallback, AfterAllCallback, ParameterResolver {
 
@@ -56,7 +57,7 @@ public final class PostgresExtension implements BeforeAllCallback, AfterAllCallb
     private final String template;
     private final Consumer<? super DataSource> migration;
 
-    /** An extension with the schema of {@link PostgresStore}, as {@link FanoutTest} uses it. */
+    /** Creates an extension with the schema of {@link PostgresStore}, as used by {@link FanoutTest}. */
     public PostgresExtension() {
         this(Durability.NONE, "fanout", PostgresExtension::migrate);
     }
@@ -74,7 +75,7 @@ public final class PostgresExtension implements BeforeAllCallback, AfterAllCallb
     }
 
     /**
-     * An extension to be registered with {@code @RegisterExtension} in a static field.
+     * Creates an extension to register with {@code @RegisterExtension} in a static field.
      *
      * @return the same as {@link #PostgresExtension()}
      */
@@ -83,9 +84,10 @@ public final class PostgresExtension implements BeforeAllCallback, AfterAllCallb
     }
 
     /**
-     * Chooses what makes the schema.
+     * Sets the migration that creates the schema.
      *
-     * @param name names the result: all classes of the run that use this name share one template, made by the first
+     * @param name the template's name; all classes in the run that use this name share the template created by the
+     *     first
      * @param migrate migrates an empty database
      * @return a new extension
      */
@@ -95,7 +97,7 @@ public final class PostgresExtension implements BeforeAllCallback, AfterAllCallb
     }
 
     /**
-     * Chooses a server that writes to disk before it acknowledges, as production does.
+     * Selects a server that flushes commits to disk before acknowledging them, as in production.
      *
      * @return a new extension
      */
@@ -149,7 +151,7 @@ public final class PostgresExtension implements BeforeAllCallback, AfterAllCallb
         return scope;
     }
 
-    // The root's store closes what it holds at the end of the run, the last made first: templates before their server.
+    // JUnit closes the root store's values in reverse order of creation, so templates close before their server.
     private DatabaseTemplate template(ExtensionContext context) {
         Store run = context.getRoot().getStore(NAMESPACE);
         PostgresServer server = run.getOrComputeIfAbsent(

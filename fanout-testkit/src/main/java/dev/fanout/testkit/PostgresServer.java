@@ -9,76 +9,64 @@ import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * A real PostgreSQL for tests, from wherever this run has one.
+ * A real PostgreSQL server for tests. The first applicable source is used:
  *
  * <ol>
- *   <li>If {@code fanout.test.jdbcUrl} names a server, that one: {@code jdbc:postgresql://host/db?user=..&password=..},
- *       a user who may create databases. Its settings are taken as they are.
- *   <li>If {@code fanout.test.postgres} is {@code docker}, or is {@code auto} (the default), Testcontainers is on the
- *       class path and a Docker daemon answers: a container of the image {@code fanout.test.postgres.image}
- *       ({@code postgres:17}). With {@code auto}, the embedded one where no container can be started.
- *   <li>Else, or if it is {@code embedded}: {@link EmbeddedPostgres}, from binaries on the class path.
+ * <li>The server at {@code fanout.test.jdbcUrl}, if set: {@code jdbc:postgresql://host/db?user=..&password=..}. The
+ * user must be allowed to create databases. The server's settings are not changed.
+ * <li>A container of the image {@code fanout.test.postgres.image} (default {@code postgres:17}), if {@code
+ * fanout.test.postgres} is {@code docker}. With {@code auto} (the default), a container is used if Testcontainers is on
+ * the class path and a Docker daemon responds; if it fails to start, the embedded server is used.
+ * <li>{@link EmbeddedPostgres}, from binaries on the class path. The value {@code embedded} selects it explicitly.
  * </ol>
  *
- * <p>Each is read from a system property, then from the environment ({@code FANOUT_TEST_JDBC_URL}, {@code
- * FANOUT_TEST_POSTGRES}, {@code FANOUT_TEST_POSTGRES_IMAGE}). Servers are safe for use by many threads.
+ * <p>Each setting is read from a system property, then from the environment ({@code FANOUT_TEST_JDBC_URL}, {@code
+ * FANOUT_TEST_POSTGRES}, {@code FANOUT_TEST_POSTGRES_IMAGE}). Servers are thread-safe.
  */
 public sealed interface PostgresServer extends AutoCloseable
         permits EmbeddedPostgres, DockerPostgres, ExternalPostgres {
 
     /**
-     * Starts a server that is quick and forgets everything in a crash.
+     * Starts a fast, non-durable server, which may lose data in a crash.
      *
      * @return the server
-     * @throws IllegalStateException if none can be had, with what to do about it
+     * @throws IllegalStateException if no server is available; the message gives the remedy
      */
     static PostgresServer start() {
         return Servers.start(PostgresSource.chosen(), Durability.NONE);
     }
 
     /**
-     * Starts a server that writes to disk before it acknowledges, as production does: for tests of crashes and speed.
+     * Starts a server that flushes commits to disk before acknowledging them, for crash and performance tests.
      *
      * @return the server
-     * @throws IllegalStateException if none can be had, with what to do about it
+     * @throws IllegalStateException if no server is available; the message gives the remedy
      */
     static PostgresServer startDurable() {
         return Servers.start(PostgresSource.chosen(), Durability.FULL);
     }
 
     /**
-     * The address of a database of this server.
+     * Returns the URL of a database on this server.
      *
-     * @param database its name
+     * @param database the database name
      * @return a JDBC URL without user and password
      */
     String jdbcUrl(String database);
 
-    /**
-     * The user that the tests connect as; it may create databases.
-     *
-     * @return its name
-     */
+    /** {@return the user that tests connect as, which may create databases} */
     String user();
 
-    /**
-     * That user's password.
-     *
-     * @return the password, empty if none is needed
-     */
+    /** {@return the user's password, or an empty string if none is needed} */
     String password();
 
-    /**
-     * A database that is always there, and is not the tests' own.
-     *
-     * @return its name
-     */
+    /** {@return the name of a permanent database, used to create and drop test databases} */
     String maintenanceDatabase();
 
     /**
-     * The driver's plain data source: every connection is a new one.
+     * Returns an unpooled data source.
      *
-     * @param database a database's name
+     * @param database the database name
      * @return the data source
      */
     default DataSource dataSource(String database) {
@@ -92,37 +80,37 @@ public sealed interface PostgresServer extends AutoCloseable
     /**
      * Opens a connection.
      *
-     * @param database a database's name
-     * @return the connection, the caller's to close
-     * @throws SQLException if the server refuses
+     * @param database the database name
+     * @return the connection, which the caller must close
+     * @throws SQLException if the connection fails
      */
     default Connection connect(String database) throws SQLException {
         return dataSource(database).getConnection();
     }
 
     /**
-     * Creates an empty database under a name of its own.
+     * Creates an empty database with a unique name.
      *
-     * @return the database, dropped by its {@link TestDatabase#close() close}
+     * @return the database, which {@link TestDatabase#close()} drops
      */
     default TestDatabase createDatabase() {
         return Databases.create(this);
     }
 
     /**
-     * Names a database that is there already, such as the one that a standby has from its primary.
+     * Returns a handle to an existing database, such as one that a standby has replicated from its primary.
      *
-     * @param name its name
-     * @return the database, dropped by its {@link TestDatabase#close() close}
+     * @param name the database name
+     * @return the database, which {@link TestDatabase#close()} drops
      */
     default TestDatabase database(String name) {
         return new TestDatabase(this, name, null);
     }
 
     /**
-     * Migrates a database once, to be copied often.
+     * Creates and migrates a template from which databases can be cloned.
      *
-     * @param migration what makes the schema, in an empty database
+     * @param migration creates the schema in an empty database
      * @return the template
      */
     default DatabaseTemplate template(Consumer<? super DataSource> migration) {
@@ -130,16 +118,16 @@ public sealed interface PostgresServer extends AutoCloseable
     }
 
     /**
-     * Ends every connection to a database, as an administrator or a failover does.
+     * Terminates all connections to a database, as an administrator or a failover would.
      *
-     * @param database a database's name
-     * @return how many there were
+     * @param database the database name
+     * @return the number of connections terminated
      */
     default int terminateBackends(String database) {
         return Databases.terminateBackends(this, database);
     }
 
-    /** Stops the server if it was started here; one that was only named stays. */
+    /** Stops the server if the testkit started it. An external server keeps running. */
     @Override
     void close();
 }

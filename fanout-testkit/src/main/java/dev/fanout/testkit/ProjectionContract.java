@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a projection must do so that its store ends up right, as tests: extend it, and say how your store is made, read
- * and broken.
+ * Contract tests for a projection. Extend this class and implement the methods that create, read and break the derived
+ * store.
  *
  * <pre>{@code
  * class AssetSearchContractTest extends ProjectionContract {
@@ -29,10 +29,11 @@ import org.junit.jupiter.api.Test;
  * }
  * }</pre>
  *
- * <p>A self-gated projection is called with events in any order, since its store compares versions itself. Any other is
- * called as the engine would, behind a gate: say so with {@link #selfGated()}.
+ * <p>A self-gated projection receives events in any order, because its store compares versions itself. For any other
+ * projection, override {@link #selfGated()} to return false. The tests then skip events at or below the entity's last
+ * applied version, as the engine does.
  *
- * <p>A transactional projection is tested through a small {@link Projection} that opens a transaction, calls it, and
+ * <p>To test a transactional projection, wrap it in a {@link Projection} that opens a transaction, calls it and
  * commits.
  */
 public abstract class ProjectionContract {
@@ -42,59 +43,59 @@ public abstract class ProjectionContract {
 
     private final Map<EntityRef, Long> gate = new HashMap<>();
 
-    /** Makes the contract. */
+    /** Constructor for subclasses. */
     protected ProjectionContract() {}
 
     /**
-     * Makes the projection on an empty store.
+     * Creates the projection on an empty store.
      *
      * @return the projection
      */
     protected abstract Projection projection();
 
     /**
-     * Makes an event that the projection understands, with other content for each version.
+     * Creates an event that the projection handles. The content must differ for each version.
      *
-     * @param entity which entity; its type is {@code asset}, use another where yours differs
-     * @param version the version that it made
+     * @param entity the entity, of type {@code asset}; substitute another type if the projection needs it
+     * @param version the entity's version after this event
      * @return the event
      */
     protected abstract Event event(EntityRef entity, long version);
 
     /**
-     * Makes the event that ends an entity.
+     * Creates the event that deletes an entity.
      *
-     * @param entity which entity
-     * @param version the version that it made
-     * @return the tombstone; {@link Events#tombstone} unless yours differs
+     * @param entity the entity
+     * @param version the entity's version after this event
+     * @return the tombstone; by default {@link Events#tombstone}
      */
     protected Event tombstone(EntityRef entity, long version) {
         return Events.tombstone(entity, version);
     }
 
     /**
-     * Reads what the derived store shows of an entity.
+     * Reads an entity's state from the derived store.
      *
-     * @param entity which entity
-     * @return anything that compares by value; null if the store shows nothing
+     * @param entity the entity
+     * @return an object with value equality, or null if the entity is absent
      */
     protected abstract @Nullable Object read(EntityRef entity);
 
     /**
-     * Reads what the derived store shows as a whole: counts, sums, the number of documents.
+     * Reads aggregate state from the derived store, such as counts or sums.
      *
-     * @return anything that compares by value
+     * @return an object with value equality
      */
     protected abstract Object readAll();
 
-    /** Makes the derived store refuse writes, as it does when it is down. */
+    /** Makes the derived store reject writes, to simulate an outage. */
     protected abstract void breakStore();
 
-    /** Makes it take writes again. */
+    /** Makes the derived store accept writes again. */
     protected abstract void mendStore();
 
     /**
-     * Says whether the store compares versions itself.
+     * Returns whether the derived store compares versions itself.
      *
      * @return true unless overridden
      */
@@ -213,7 +214,7 @@ public abstract class ProjectionContract {
         }
     }
 
-    /** As after a crash between the effect and the cursor: the gate was not written. */
+    /** Bypasses the gate, as after a crash between the projection's write and the checkpoint. */
     private static void redeliver(Projection projection, Event event) throws Exception {
         Outcome outcome = projection.apply(event);
         assertThat(outcome.acknowledged())

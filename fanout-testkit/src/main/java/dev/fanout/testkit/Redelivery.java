@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * A projection that remembers what it handed on, so that a test can hand it on again, as after a crash, or in another
- * order, as a write that was delayed out of sight. Safe for use by many threads.
+ * Wraps a projection and records its acknowledged events so that a test can deliver them again: in order, as after a
+ * crash, or shuffled, as with delayed writes. Thread-safe.
  */
 public final class Redelivery implements Projection {
 
@@ -46,11 +46,7 @@ public final class Redelivery implements Projection {
         projection.reset();
     }
 
-    /**
-     * Returns what was delivered and acknowledged so far.
-     *
-     * @return the events in order
-     */
+    /** {@return the events acknowledged so far, in delivery order} */
     public List<Event> delivered() {
         synchronized (delivered) {
             return List.copyOf(delivered);
@@ -58,19 +54,19 @@ public final class Redelivery implements Projection {
     }
 
     /**
-     * Delivers all of it again, in the same order.
+     * Redelivers all recorded events in their original order.
      *
-     * @throws Exception what the projection threw
+     * @throws Exception if the projection throws
      */
     public void again() throws Exception {
         replay(delivered());
     }
 
     /**
-     * Delivers all of it again, in another order.
+     * Redelivers all recorded events in random order.
      *
-     * @param seed which order
-     * @throws Exception what the projection threw
+     * @param seed the seed that determines the order
+     * @throws Exception if the projection throws
      */
     public void outOfOrder(long seed) throws Exception {
         List<Event> shuffled = new ArrayList<>(delivered());

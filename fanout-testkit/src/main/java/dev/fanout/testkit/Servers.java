@@ -5,7 +5,7 @@ import dev.fanout.testkit.internal.PostgresSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Turns the choice of a source into a server. */
+/** Starts a server from the selected source. */
 final class Servers {
 
     private static final Logger LOG = LoggerFactory.getLogger(Servers.class);
@@ -21,7 +21,7 @@ final class Servers {
         };
     }
 
-    /** A daemon that answers may still be kept from fetching the image. */
+    /** Falls back to the embedded server, because a running daemon may still be unable to pull the image. */
     private static PostgresServer container(String image, Durability durability) {
         try {
             return DockerPostgres.start(image, durability);

@@ -17,12 +17,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A TCP proxy on the loopback interface that stands before a PostgreSQL server, counts what passes and breaks it on
- * demand.
+ * A loopback TCP proxy in front of a PostgreSQL server that counts round trips and injects network faults.
  *
- * <p>It understands enough of PostgreSQL's protocol to count round trips: whatever a client sends in one go counts once
- * if its last message asks for an answer (Query, Sync, FunctionCall, end of a COPY), so that a {@code BEGIN} that the
- * driver sends along with a statement costs none. It does not see into TLS; {@link #jdbcUrl()} turns that off. Safe for use by many threads.
+ * <p>The data that a client sends at once counts as one round trip if its last message requests a response (Query,
+ * Sync, FunctionCall or the end of a COPY). A {@code BEGIN} that the driver sends together with a statement therefore
+ * adds none. The proxy cannot inspect TLS traffic, so {@link #jdbcUrl()} disables TLS. Thread-safe.
  */
 public final class TcpProxy implements AutoCloseable {
 
@@ -43,10 +42,10 @@ public final class TcpProxy implements AutoCloseable {
     }
 
     /**
-     * Starts a proxy before the server of a JDBC URL.
+     * Starts a proxy in front of the server at a JDBC URL.
      *
      * @param jdbcUrl {@code jdbc:postgresql://host:port/database}, such as {@link TestDatabase#jdbcUrl()}
-     * @return the proxy, forwarding
+     * @return the running proxy
      */
     public static TcpProxy inFrontOf(String jdbcUrl) {
         TcpProxy proxy = new TcpProxy(addressOf(jdbcUrl), jdbcUrl, listen());
@@ -63,104 +62,83 @@ public final class TcpProxy implements AutoCloseable {
         return new InetSocketAddress(address.getHost(), address.getPort() < 0 ? 5432 : address.getPort());
     }
 
-    /**
-     * The address of the same database through this proxy, without TLS.
-     *
-     * @return a JDBC URL
-     */
+    /** {@return a JDBC URL that reaches the same database through this proxy, without TLS} */
     public String jdbcUrl() {
         String rest = targetUrl.substring(targetUrl.indexOf('/', "jdbc:postgresql://".length()));
         String separator = rest.contains("?") ? "&" : "?";
         return "jdbc:postgresql://127.0.0.1:" + port() + rest + separator + "sslmode=disable&gssEncMode=disable";
     }
 
-    /**
-     * The port that it listens on.
-     *
-     * @return the port
-     */
+    /** {@return the listening port} */
     public int port() {
         return listener.getLocalPort();
     }
 
-    /**
-     * How many connections clients have opened so far.
-     *
-     * @return the number, refused ones not counted
-     */
+    /** {@return the number of connections accepted so far, excluding refused ones} */
     public long connections() {
         return accepted.get();
     }
 
-    /**
-     * How many connections are open now.
-     *
-     * @return the number
-     */
+    /** {@return the number of open connections} */
     public int openConnections() {
         return open.size();
     }
 
-    /**
-     * How often clients have waited for the server so far, logging in not counted.
-     *
-     * @return the number of round trips
-     */
+    /** {@return the number of round trips so far, excluding connection setup} */
     public long roundTrips() {
         return roundTrips.get();
     }
 
-    /** Stops forwarding in both directions. Connections stay open and silent, new ones too: no error tells anyone. */
+    /** Stops forwarding in both directions. Existing and new connections stay open, and neither side gets an error. */
     public void blackHole() {
         gate.hold(Flow.TO_SERVER, true);
         gate.hold(Flow.TO_CLIENT, true);
     }
 
-    /** Stops forwarding answers only: the server does what it is asked, and the client never hears of it. */
+    /** Stops forwarding responses only. The server executes requests, but the client does not receive the results. */
     public void blackHoleAnswers() {
         gate.hold(Flow.TO_CLIENT, true);
     }
 
     /**
-     * Delays everything that is forwarded from now on.
+     * Delays all data forwarded from now on.
      *
-     * @param delay the time that each piece waits in each direction, so that a round trip takes twice as much longer
+     * @param delay the delay per chunk in each direction; a round trip is delayed by twice this value
      */
     public void delay(Duration delay) {
         gate.delay(delay);
     }
 
-    /** Resets all connections that are open now; new ones are accepted. */
+    /** Resets all open connections. New connections are still accepted. */
     public void cut() {
         open.forEach(ProxiedConnection::reset);
     }
 
     /**
-     * Leads whoever connects from now on to another server, as a name or an address does that moves in a failover, and
-     * resets all connections that are open now.
+     * Routes new connections to another server and resets all open ones, to simulate a DNS or IP failover.
      *
-     * @param jdbcUrl {@code jdbc:postgresql://host:port/database} of the other server; the database's name stays as it was
+     * @param jdbcUrl {@code jdbc:postgresql://host:port/database} of the other server; the database name is ignored
      */
     public void moveTo(String jdbcUrl) {
         target = addressOf(jdbcUrl);
         cut();
     }
 
-    /** Resets all connections, and each new one at once, until {@link #resume()}. */
+    /** Resets all open connections, and every new one until {@link #resume()} is called. */
     public void refuse() {
         refusing = true;
         cut();
     }
 
-    /** Forwards again: what was held back in a black hole first, then without delay. */
+    /** Resumes forwarding without delay, starting with any data held back by a black hole. */
     public void resume() {
         refusing = false;
         gate.open();
     }
 
     /**
-     * Forwards again what is connected from now on. Connections that are open now stay silent for ever, and no error tells
-     * anyone: a firewall or a balancer that has lost its state.
+     * Resumes forwarding for new connections only. Existing connections drop all data without an error, as when a
+     * firewall or load balancer loses its connection state.
      */
     public void resumeWithNewConnectionsOnly() {
         open.forEach(ProxiedConnection::lose);
@@ -188,7 +166,7 @@ public final class TcpProxy implements AutoCloseable {
             try {
                 accept(listener.accept());
             } catch (IOException closed) {
-                // The loop's condition tells whether this was the end.
+                // The loop condition detects whether the listener was closed.
             }
         }
     }
@@ -196,7 +174,8 @@ public final class TcpProxy implements AutoCloseable {
     private void accept(Socket client) throws IOException {
         ProxiedConnection connection =
                 new ProxiedConnection(client, () -> target, gate, roundTrips::incrementAndGet, open::remove);
-        // MUST be known before refusing and target are read: a cut then either sees it or comes after what it follows.
+        // MUST be registered before refusing and target are read, so that the connection either sees their new values
+        // or is reset by the cut that follows the change.
         open.add(connection);
         if (refusing) {
             connection.reset();

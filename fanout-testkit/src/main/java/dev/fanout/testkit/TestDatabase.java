@@ -15,12 +15,12 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database of a test's own, with the few things that tests do to one.
+ * A dedicated test database, with helpers for common statements.
  *
- * <p>The helpers commit each call, and leave nothing in its session for the next. Those that read keep their connection for up
- * to a second, so that it is cheap to ask again and again; {@link #backends()} and {@link #terminateBackends()} don't count it.
- * They wrap {@link SQLException} into {@link IllegalStateException} with the statement; a test about an SQLState uses {@link
- * #connect()}. Safe for use by many threads.
+ * <p>Each helper call commits and leaves no session state behind. Query helpers keep their connection for up to one
+ * second to make polling cheap; {@link #backends()} and {@link #terminateBackends()} exclude that connection. Helpers
+ * wrap {@link SQLException} in an {@link IllegalStateException} that includes the statement; use {@link #connect()} to
+ * assert on an SQLState. Thread-safe.
  */
 public final class TestDatabase implements AutoCloseable {
 
@@ -39,56 +39,32 @@ public final class TestDatabase implements AutoCloseable {
         this.reader = new KeptConnection(dataSource);
     }
 
-    /**
-     * The server that it is on.
-     *
-     * @return the server
-     */
+    /** {@return the server that hosts this database} */
     public PostgresServer server() {
         return server;
     }
 
-    /**
-     * Its name on the server.
-     *
-     * @return the name
-     */
+    /** {@return the database name} */
     public String name() {
         return name;
     }
 
-    /**
-     * Its address.
-     *
-     * @return a JDBC URL without user and password
-     */
+    /** {@return the JDBC URL, without user and password} */
     public String jdbcUrl() {
         return server.jdbcUrl(name);
     }
 
-    /**
-     * The user to connect as, who owns it.
-     *
-     * @return the user's name
-     */
+    /** {@return the user to connect as, which owns the database} */
     public String user() {
         return server.user();
     }
 
-    /**
-     * The user's password.
-     *
-     * @return the password, empty if none is needed
-     */
+    /** {@return the user's password, or an empty string if none is needed} */
     public String password() {
         return server.password();
     }
 
-    /**
-     * The driver's plain data source: every connection is a new one.
-     *
-     * @return the data source
-     */
+    /** {@return an unpooled data source} */
     public DataSource dataSource() {
         return dataSource;
     }
@@ -96,18 +72,18 @@ public final class TestDatabase implements AutoCloseable {
     /**
      * Opens a connection.
      *
-     * @return the connection, the caller's to close
-     * @throws SQLException if the server refuses
+     * @return the connection, which the caller must close
+     * @throws SQLException if the connection fails
      */
     public Connection connect() throws SQLException {
         return dataSource.getConnection();
     }
 
     /**
-     * Makes a pool that opens connections as they are needed.
+     * Creates a pool that opens connections on demand.
      *
-     * @param size the most connections it has, at least 1
-     * @return the pool, closed at the latest with this database
+     * @param size the maximum number of connections, at least 1
+     * @return the pool, which is closed when this database is closed
      */
     public HikariDataSource pool(int size) {
         HikariConfig config = new HikariConfig();
@@ -115,21 +91,21 @@ public final class TestDatabase implements AutoCloseable {
         config.setDataSource(dataSource);
         config.setMaximumPoolSize(size);
         config.setMinimumIdle(0);
-        config.setInitializationFailTimeout(-1); // or it opens one at once, and closes it
+        config.setInitializationFailTimeout(-1); // skips Hikari's initial test connection
         HikariDataSource pool = new HikariDataSource(config);
         pools.add(pool);
         return pool;
     }
 
     /**
-     * Executes a statement, or several between semicolons if there are no parameters.
+     * Executes a statement. Without parameters, several statements may be separated by semicolons.
      *
      * @param sql the statement
      * @param parameters its parameters
-     * @return how many rows the first statement changed, 0 if it does not change rows
+     * @return the first statement's update count, or 0 if it has none
      */
     public int execute(String sql, @Nullable Object... parameters) {
-        reader.release(); // it may change what sessions begin with
+        reader.release(); // the statement may change session defaults
         try (Connection connection = connect();
                 PreparedStatement statement = connection.prepareStatement(sql)) {
             bind(statement, parameters);
@@ -141,12 +117,12 @@ public final class TestDatabase implements AutoCloseable {
     }
 
     /**
-     * Reads one text, such as {@code SELECT state FROM ..}.
+     * Queries a single value as text, such as {@code SELECT state FROM ..}.
      *
-     * @param sql a query of one column
+     * @param sql a single-column query
      * @param parameters its parameters
-     * @return the value of its only row as text
-     * @throws IllegalStateException if there is no row, more than one, or a NULL
+     * @return the value of its only row
+     * @throws IllegalStateException unless the result is exactly one non-NULL value
      */
     public String text(String sql, @Nullable Object... parameters) {
         List<String> column = column(sql, parameters);
@@ -157,12 +133,12 @@ public final class TestDatabase implements AutoCloseable {
     }
 
     /**
-     * Reads one number, such as {@code SELECT count(*) FROM ..}.
+     * Queries a single integer, such as {@code SELECT count(*) FROM ..}.
      *
-     * @param sql a query of one column
+     * @param sql a single-column query
      * @param parameters its parameters
      * @return the value of its only row
-     * @throws IllegalStateException if there is no row, more than one, a NULL, or something that is not a whole number
+     * @throws IllegalStateException unless the result is exactly one non-NULL integer
      */
     public long number(String sql, @Nullable Object... parameters) {
         String text = text(sql, parameters);
@@ -190,9 +166,9 @@ public final class TestDatabase implements AutoCloseable {
     }
 
     /**
-     * Who is connected, this call's own connection left out.
+     * Lists the connections to this database, excluding the one used by this call.
      *
-     * @return the server's side of each connection, oldest first
+     * @return the backend of each connection, oldest first
      */
     public List<Backend> backends() {
         reader.release();
@@ -200,9 +176,9 @@ public final class TestDatabase implements AutoCloseable {
     }
 
     /**
-     * Ends every connection, as an administrator or a failover does.
+     * Terminates all connections, as an administrator or a failover would.
      *
-     * @return how many there were
+     * @return the number of connections terminated
      */
     public int terminateBackends() {
         reader.release();
@@ -210,10 +186,10 @@ public final class TestDatabase implements AutoCloseable {
     }
 
     /**
-     * Makes it again what it was when it was made, for a test that must not see what another has left: a new copy of its
-     * template, under the same name. Every connection to it is ended; pools stay open, and connect again.
+     * Replaces the database with a fresh clone of its template under the same name, to isolate a test from earlier
+     * ones. All connections are terminated; pools stay open and reconnect.
      *
-     * @throws IllegalStateException if it was found by its name and not made here, or its template is closed
+     * @throws IllegalStateException if this is a handle to a pre-existing database, or its template is closed
      */
     public void reset() {
         if (template == null) {
@@ -223,7 +199,7 @@ public final class TestDatabase implements AutoCloseable {
         Databases.copy(server, template, name);
     }
 
-    /** Closes its pools, ends connections that are left and drops it. */
+    /** Closes the pools, terminates remaining connections and drops the database. */
     @Override
     public void close() {
         disconnect();

@@ -1,4 +1,4 @@
-/** Everything for tests: a real PostgreSQL, an in-memory store, faults and contracts. */
+/** Test support: a real PostgreSQL server, an in-memory store, fault injection and contract tests. */
 @NullMarked
 package dev.fanout.testkit;
 

@@ -19,8 +19,8 @@ import dev.fanout.spi.Tenants;
 import dev.fanout.spi.Wakes;
 
 /**
- * A store in front of another: all that does not name the transaction's handle is the other's, unless it is overridden. Safe
- * for use by many threads if the other is.
+ * Base class for store decorators. Forwards every method that does not involve the transaction handle to a delegate.
+ * Thread-safe if the delegate is.
  *
  * @param <T> the transaction handle of the application
  */
@@ -29,9 +29,9 @@ public abstract class ForwardingStore<T> implements Store<T> {
     private final Store<?> store;
 
     /**
-     * Stands in front of a store.
+     * Wraps a store.
      *
-     * @param store the other one; closed with this one
+     * @param store the delegate, which is closed with this store
      */
     protected ForwardingStore(Store<?> store) {
         this.store = store;

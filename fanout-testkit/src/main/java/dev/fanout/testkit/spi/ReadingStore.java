@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A store in front of another, whose log is read in a way of its own: counted, or as if more were due. Safe for use by many
- * threads if the other store and the way are.
+ * A store decorator that intercepts log reads, for example to count them or to change which records are due.
+ * Thread-safe if the delegate and the interceptor are.
  *
  * @param <T> the transaction handle of the application
  */
@@ -22,29 +22,29 @@ public final class ReadingStore<T> extends ForwardingStore<T> {
     private final Store<T> store;
     private final Reading reading;
 
-    /** A way to read a log. */
+    /** Intercepts a log read. */
     @FunctionalInterface
     public interface Reading {
 
         /**
          * Reads records, as {@link Log#read} does.
          *
-         * @param log the other store's log
-         * @param partition which partition
-         * @param from the first position wanted
-         * @param limit how many records at the most
-         * @param bytes how many bytes at the most
-         * @param delay how old a record must be
-         * @return what the engine is to see
+         * @param log the delegate's log
+         * @param partition the partition
+         * @param from the first position to read
+         * @param limit the maximum number of records
+         * @param bytes the maximum number of bytes
+         * @param delay the minimum age of a record
+         * @return the batch to return to the engine
          */
         Log.Slab read(Log log, StreamPartition partition, long from, int limit, long bytes, Duration delay);
     }
 
     /**
-     * Stands in front of a store.
+     * Wraps a store.
      *
-     * @param store the other one; closed with this one
-     * @param reading how its log is read
+     * @param store the delegate, which is closed with this store
+     * @param reading the interceptor for log reads
      */
     public ReadingStore(Store<T> store, Reading reading) {
         super(store);

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The time and the tasks that several virtual processes share. */
+/** The clock and task queue shared by several virtual processes. */
 final class Timeline {
 
     private record Task(long no, VirtualPlatform process, long due, Runnable work) implements Comparable<Task> {
@@ -48,7 +48,10 @@ final class Timeline {
         tasks.removeIf(task -> task.process() == process);
     }
 
-    /** Runs tasks until the condition holds, or the time is over. Returns whether it held. A task may let time pass itself. */
+    /**
+     * Runs tasks until the condition holds or the end time is reached, and returns whether it held. Reentrant: a task
+     * may advance time.
+     */
     boolean runUntil(long end, BooleanSupplier condition) {
         for (Task task = next(end); task != null; task = next(end)) {
             tasks.remove(task);
@@ -62,7 +65,7 @@ final class Timeline {
         return false;
     }
 
-    /** One of those that are due first. */
+    /** Picks at random among the earliest due tasks. */
     private @Nullable Task next(long end) {
         List<Task> due = new ArrayList<>();
         long until = end;

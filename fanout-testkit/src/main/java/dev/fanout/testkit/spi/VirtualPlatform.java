@@ -11,15 +11,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 
 /**
- * Time, threads and randomness under a test's control: tasks run one by one on the thread of the test, in the order of their
- * times, and the clock jumps from one to the next. The same seed gives the same run, whatever the machine does; among tasks
- * that are due at the same moment the seed chooses.
+ * A deterministic platform with virtual time. Tasks run sequentially on the test thread in order of due time, and the
+ * clock jumps from one to the next. The seed orders tasks that are due together, so the same seed gives the same run on
+ * any machine.
  *
- * <p>One platform is one process. Several on one timeline ({@link #another}) are several processes: their clocks advance
- * together, but show different times, as monotonic clocks do.
+ * <p>Each platform represents one process; {@link #another} adds a process to the same timeline. Their clocks advance
+ * together but have different origins, like real monotonic clocks.
  *
- * <p>For use by one thread. A call that waits for an engine's tasks ({@code build}, {@code awaitApplied}, {@code close}) lets
- * time pass until they have ended, or the wait is over.
+ * <p>Not thread-safe. A call that waits for an engine's tasks ({@code build}, {@code awaitApplied}, {@code close})
+ * advances time until the tasks finish or the wait times out.
  */
 public final class VirtualPlatform implements Platform {
 
@@ -36,9 +36,9 @@ public final class VirtualPlatform implements Platform {
     }
 
     /**
-     * Makes a platform on a timeline of its own.
+     * Creates a platform on a new timeline.
      *
-     * @param seed decides on every choice
+     * @param seed the seed for all random choices
      * @return the platform
      */
     public static VirtualPlatform seeded(long seed) {
@@ -46,7 +46,7 @@ public final class VirtualPlatform implements Platform {
     }
 
     /**
-     * Makes another process on the same timeline.
+     * Creates another process on the same timeline.
      *
      * @return the platform
      */
@@ -55,25 +55,25 @@ public final class VirtualPlatform implements Platform {
     }
 
     /**
-     * Lets time pass, and everything happen that falls due in it, in every process of the timeline.
+     * Advances time and runs the tasks that become due, in every process on the timeline.
      *
-     * @param time how long
+     * @param time how far to advance
      */
     public void pass(Duration time) {
         timeline.runUntil(timeline.now() + time.toNanos(), () -> false);
     }
 
-    /** Lets everything happen that is due now. */
+    /** Runs all tasks that are due now. */
     public void settle() {
         pass(Duration.ZERO);
     }
 
     /**
-     * Lets time pass until something holds.
+     * Advances time until a condition holds.
      *
-     * @param condition what is waited for; asked after each task
-     * @param atMost how long to wait
-     * @return how long it took, or more than {@code atMost} if it never held
+     * @param condition the condition, checked after each task
+     * @param atMost the maximum virtual time to wait
+     * @return the elapsed time, or more than {@code atMost} if the condition never held
      */
     public Duration passUntil(BooleanSupplier condition, Duration atMost) {
         long begun = timeline.now();
@@ -82,12 +82,12 @@ public final class VirtualPlatform implements Platform {
         return held ? took : took.plusNanos(1);
     }
 
-    /** Stops this process, as SIGSTOP or a long garbage collection would: its clock goes on, and it does nothing. */
+    /** Suspends this process, like SIGSTOP or a long GC pause. Its clock advances, but its tasks do not run. */
     public void stop() {
         stopped = true;
     }
 
-    /** Lets a stopped process go on, with all that fell due meanwhile. */
+    /** Resumes a stopped process. Tasks that became due in the meantime can then run. */
     public void resume() {
         stopped = false;
     }
@@ -106,7 +106,7 @@ public final class VirtualPlatform implements Platform {
         add(Duration.ZERO, task);
     }
 
-    /** One after another, on the thread of the test; which of those that could run together comes first, the seed chooses. */
+    /** Runs the tasks sequentially on the test thread. The seed orders those that could run concurrently. */
     @Override
     public void executeAll(List<Runnable> tasks, int atOnce) {
         List<Runnable> open = new ArrayList<>(tasks);
@@ -127,7 +127,7 @@ public final class VirtualPlatform implements Platform {
         return timeline.add(this, delay, task);
     }
 
-    /** Lets time pass. */
+    /** Advances time until the future completes or the timeout expires. */
     @Override
     public boolean await(Future<?> end, long nanos) {
         return end.isDone() || timeline.runUntil(timeline.now() + nanos, end::isDone);
@@ -138,7 +138,7 @@ public final class VirtualPlatform implements Platform {
         return random.nextLong();
     }
 
-    /** Forgets all tasks and refuses further ones; called without closing the engine, it is a kill. */
+    /** Discards all tasks and rejects new ones. Calling this without closing the engine simulates a crash. */
     @Override
     public boolean shutdown(Duration timeout) {
         shutDown = true;

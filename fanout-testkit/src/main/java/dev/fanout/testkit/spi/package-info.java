@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What stands at an engine's ports in a test: a platform whose time is virtual, and a store in front of another. */
+/** Test implementations of the engine's SPI: a platform with virtual time, and store decorators. */
 @NullMarked
 package dev.fanout.testkit.spi;
 
