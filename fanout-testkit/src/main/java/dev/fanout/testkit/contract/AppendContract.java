@@ -250,7 +250,7 @@ abstract class AppendContract<T> extends Scene<T> {
         return conflict;
     }
 
-    /** Gives what must wait a chance to go wrong; what is right is not late by it. */
+    /** Waits 100 ms to give a call that must block a chance to return early. */
     private static void assertWaits(Future<?> waiting) {
         assertThatThrownBy(() -> waiting.get(100, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
     }

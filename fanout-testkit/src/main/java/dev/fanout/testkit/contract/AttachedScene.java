@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A scene in which children come and go. */
+/** Fixture for tests that attach and detach children. */
 abstract class AttachedScene<T> extends Scene<T> {
 
     Attachments attachments;

@@ -30,7 +30,7 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** {@code Attachments}. */
+/** Tests {@code Attachments}. */
 abstract class AttachmentContract<T> extends AttachedScene<T> {
 
     @Test
@@ -247,7 +247,7 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
                 .contains(new Held(owned.resource(), OptionalLong.of(owned.node()), owned.token() + 1));
     }
 
-    /** It may be in the middle of a call: whoever took the partition at once would write beside it. */
+    /** The old owner may be in the middle of a call, so an immediate takeover would allow concurrent writes. */
     @Test
     void an_owner_that_others_have_stopped_is_known_until_it_gives_the_partition_back_or_takes_it_again() {
         Lease owned = take("child/search/0");

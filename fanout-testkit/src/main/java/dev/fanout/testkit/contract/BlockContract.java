@@ -17,7 +17,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Entities that are blocked for one instance of a queue, and their undecided events. */
+/** Tests entities that are blocked for one queue instance, and their undecided events. */
 abstract class BlockContract<T> extends LineScene<T> {
 
     private static final String ID = "picky";

@@ -18,13 +18,13 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Lines of which several have something in their hands, or in which one entity has much. */
+/** Tests instance queues with concurrent claims, or with many events for one entity. */
 abstract class BusyLineContract<T> extends LineScene<T> {
 
     private static final Holding LONGER = new Holding(true, MINUTE, false, 0, null);
     private static final Holding BACK = new Holding(false, Duration.ZERO, false, 0, null);
 
-    /** Each of the two sees the other's item still there. */
+    /** Each acknowledgement still sees the other's item. */
     @Test
     void the_next_event_of_an_entity_comes_when_two_before_it_are_done_at_once() throws Exception {
         Store<T> other = anotherNode();
@@ -84,7 +84,7 @@ abstract class BusyLineContract<T> extends LineScene<T> {
         assertThat(claims.lines(QUEUE, lines.get(1), 2)).extracting(Line::no).containsExactly(lines.get(2));
     }
 
-    /** What the line had given out without an order stood behind what had to come before it, and that behind it. */
+    /** Items claimed before ordering was enabled could form a circular wait with their predecessors. */
     @Test
     @Timeout(60)
     void a_line_that_gets_an_order_gives_out_all_that_is_in_it() {

@@ -27,7 +27,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Claims, acknowledgements, and what else becomes of items. */
+/** Tests claims, acknowledgements and the other outcomes of queue items. */
 abstract class ClaimContract<T> extends LineScene<T> {
 
     private static List<Claim> first(List<Claim> claimed, int count) {
@@ -76,7 +76,7 @@ abstract class ClaimContract<T> extends LineScene<T> {
         long first = filled(InstanceSpec.of("first").inFlight(100));
         long actor = filled(InstanceSpec.of("actor"));
         long last = filled(InstanceSpec.of("last").inFlight(4));
-        // the first claim of a line makes it plain
+        // the first claim makes an instance queue eligible for bulk claims
         List.of(first, actor, last).forEach(line -> claims.acknowledge(claim(line, 1)));
 
         List<Claim> claimed = claims.claimPlain(List.of(first, actor, last), 12, MINUTE);
@@ -306,7 +306,7 @@ abstract class ClaimContract<T> extends LineScene<T> {
         }
     }
 
-    /** A crash may lose a fan-out that had been claimed from, and then its numbers come again with other events. */
+    /** A crash may lose a fan-out whose items were already claimed. Their numbers are then reused for other events. */
     @Test
     void an_item_with_the_number_of_one_that_was_lost_is_not_taken_for_it() {
         Claim claimed = claim(filled(InstanceSpec.of("one")), 1).get(0);
@@ -316,7 +316,7 @@ abstract class ClaimContract<T> extends LineScene<T> {
         assertThat(claims.acknowledge(List.of(claimed))).isEmpty();
     }
 
-    /** Works until nothing waits or is in anybody's hands. */
+    /** Claims and acknowledges until no item is waiting or in flight. */
     private List<Claim> drain(Claims own, List<Long> lines) {
         List<Claim> done = new ArrayList<>();
         while (!own.lines(QUEUE, 0, 10).isEmpty()) {

@@ -26,7 +26,7 @@ import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code Cursors}, but for transactional deliveries. */
+/** Tests {@code Cursors}, except for transactional deliveries. */
 abstract class CursorContract<T> extends Scene<T> {
 
     private static final Counts TWO = new Counts(1, 1, 0, 0, 0, 0, 0);
@@ -157,7 +157,10 @@ abstract class CursorContract<T> extends Scene<T> {
                 .containsExactly(Map.entry(1L, new Gate(STEPS, false)));
     }
 
-    /** Takes steps one after another, each beginning where {@code from} says; returns how many were written. */
+    /**
+     * Writes consecutive checkpoints, each starting at the position given by {@code from}, and returns how many
+     * succeeded.
+     */
     private Future<Integer> walk(Lease owned, Layout.Attachment child, int partition, LongUnaryOperator from) {
         return inBackground(() -> {
             int written = 0;
@@ -342,7 +345,7 @@ abstract class CursorContract<T> extends Scene<T> {
                 lease, child("search"), 0, from, to, Map.of(), Map.of(), Parking.NONE, List.of(), Optional.empty());
     }
 
-    /** As if each step moved by one. */
+    /** Builds a checkpoint as if each earlier one had advanced by one position. */
     private Advance gating(long from, long to, Map<Long, Long> gates, Map<Long, Long> passed) {
         Cursor stands = new Cursor(from, from, TWO);
         Cursor behind = new Cursor(from + 1, to, TWO);

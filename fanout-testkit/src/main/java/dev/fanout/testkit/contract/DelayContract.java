@@ -18,7 +18,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code Log.read} with a delay. Time is the database's throughout: the test has no clock of its own. */
+/** Tests {@code Log.read} with a delay. Uses only the database clock. */
 abstract class DelayContract<T> extends Scene<T> {
 
     private static final String PAYLOAD = "{\"n\": 1}";
@@ -178,14 +178,14 @@ abstract class DelayContract<T> extends Scene<T> {
                 .hasMessageContainingAll(both);
     }
 
-    /** A delay that a read at this moment would find exactly between two records. */
+    /** Returns a delay whose cutoff currently falls midway between two records. */
     private Duration delayBetween(int older, int newer) {
         Instant from = committedAt(older);
         Instant middle = from.plus(Duration.between(from, committedAt(newer)).dividedBy(2));
         return Duration.between(middle, now());
     }
 
-    /** The database's time, told by how long the first record still has to wait. */
+    /** Derives the database time from the first record's remaining delay. */
     private Instant now() {
         return committedAt(0).plus(DAY).minus(read(0, 1, 1, DAY).dueIn().orElseThrow());
     }

@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Streams that are deleted. */
+/** Tests stream deletion. */
 abstract class DeletionContract<T> extends AttachedScene<T> {
 
     @Test

@@ -20,7 +20,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code Cursors.advance} with a delivery: the projection's rows, gates and cursor are one. */
+/** Tests that {@code Cursors.advance} commits the projection's rows, the gates and the cursor atomically. */
 abstract class DeliveryContract<T> extends Scene<T> {
 
     private Lease lease;

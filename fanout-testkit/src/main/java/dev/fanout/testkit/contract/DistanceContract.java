@@ -21,7 +21,7 @@ import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** {@code Distances}. */
+/** Tests the backlog figures reported by {@code Distances}. */
 abstract class DistanceContract<T> extends RebuiltScene<T> {
 
     private static final OfHistory WHOLE = new OfHistory(0, 0, 0);

@@ -10,7 +10,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Writes down what it hears. */
+/** Records the notifications that it receives. */
 final class Ear implements Wakes.Hearer {
 
     private final BlockingQueue<String> heard = new LinkedBlockingQueue<>();
@@ -50,7 +50,7 @@ final class Ear implements Wakes.Hearer {
         heard.add("connected");
     }
 
-    /** Waits for a wake, and returns what was heard before it. */
+    /** Waits for a notification and returns those received before it. */
     List<String> until(String wake) throws InterruptedException {
         List<String> before = new ArrayList<>();
         while (true) {

@@ -29,7 +29,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Steps that publish to a child stream: from {@code assets} to {@code audit}. */
+/** Tests checkpoints that publish to a child stream, from {@code assets} to {@code audit}. */
 abstract class ForwardContract<T> extends Scene<T> {
 
     private static final int RECORDS = 6;
@@ -155,7 +155,7 @@ abstract class ForwardContract<T> extends Scene<T> {
         assertThat(store.parked().list(child("search"), 10)).isEmpty();
     }
 
-    /** A record as if it had been read from a place of the log that does not exist any more. */
+    /** Returns a record at a log position that no longer exists. */
     private LogRecord beyondTheLog() {
         LogRecord last = records.get(RECORDS - 1);
         return new LogRecord(RECORDS, last.committedAt(), last.entityNo(), last.size(), last.event());
@@ -175,7 +175,7 @@ abstract class ForwardContract<T> extends Scene<T> {
                 Arrays.stream(passed).map(one -> forward(one, route(audit()))).toList());
     }
 
-    /** The nth step, each as if it moved by one. */
+    /** Builds the nth checkpoint, as if each had advanced by one position. */
     private Advance step(int step, List<Forward> forwards) {
         return step(step, Parking.NONE, forwards);
     }

@@ -62,7 +62,7 @@ final class Given {
         return event("{}", routes);
     }
 
-    /** The payload is written as PostgreSQL writes it, so that every store returns the same text. */
+    /** Adds an event. The payload must use PostgreSQL's formatting, so that every store returns the same text. */
     Given event(String payload, Route... routes) {
         events.add(new NewEvent(UUID.randomUUID(), "asset.changed", payload, Map.of(), false, List.of(routes)));
         return this;

@@ -5,77 +5,76 @@ import dev.fanout.spi.Store;
 import java.util.Optional;
 
 /**
- * What {@link StoreContract} needs of a store under test: an empty database, nodes on it, and the application's own
- * transactions.
+ * Adapts a store to {@link StoreContract}. Provides an empty database, a store per node, and application transactions.
  *
  * @param <T> the transaction handle of the store
  */
 public interface Harness<T> {
 
     /**
-     * Makes one more node's store on the one database. It is not open yet; {@link #close()} closes it.
+     * Creates a store for another node on the same database. The store is not yet open; {@link #close()} closes it.
      *
      * @return the store
-     * @throws Exception any failure fails the test
+     * @throws Exception on any failure, which fails the test
      */
     Store<T> connect() throws Exception;
 
     /**
-     * Begins a transaction of the application's, READ COMMITTED. Several are open at a time.
+     * Begins an application transaction at READ COMMITTED. Several may be open at once.
      *
      * @return its handle
-     * @throws Exception any failure fails the test
+     * @throws Exception on any failure, which fails the test
      */
     T begin() throws Exception;
 
     /**
      * Commits a transaction; the handle is not used again.
      *
-     * @param tx which one
-     * @throws Exception any failure fails the test
+     * @param tx the transaction
+     * @throws Exception on any failure, which fails the test
      */
     void commit(T tx) throws Exception;
 
     /**
      * Rolls a transaction back; the handle is not used again.
      *
-     * @param tx which one
-     * @throws Exception any failure fails the test
+     * @param tx the transaction
+     * @throws Exception on any failure, which fails the test
      */
     void rollback(T tx) throws Exception;
 
     /**
      * Returns a transaction's id, after it has written something.
      *
-     * @param tx which one
+     * @param tx the transaction
      * @return the id
-     * @throws Exception any failure fails the test
+     * @throws Exception on any failure, which fails the test
      */
     long id(T tx) throws Exception;
 
     /**
-     * Writes a row of the application's own table, inserted or updated.
+     * Inserts or updates a row in an application table.
      *
-     * @param tx the transaction to do it in
+     * @param tx the transaction
      * @param key the row's key
      * @param value its value
-     * @throws Exception any failure fails the test
+     * @throws Exception on any failure, which fails the test
      */
     void put(T tx, String key, String value) throws Exception;
 
     /**
-     * Reads a committed row of the application's own table.
+     * Reads a committed row from the application table.
      *
      * @param key the row's key
      * @return its value, if there is one
-     * @throws Exception any failure fails the test
+     * @throws Exception on any failure, which fails the test
      */
     Optional<String> get(String key) throws Exception;
 
     /**
-     * Rolls back what is still open, and closes all stores.
+     * Rolls back open transactions and closes all stores.
      *
-     * @throws Exception any failure fails the test
+     * @throws Exception on any failure, which fails the test
      */
     void close() throws Exception;
 }

@@ -12,7 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code History}: what pages show, and what can be pruned. */
+/** Tests paging and pruning of {@code History}. */
 abstract class HistoryContract<T> extends AttachedScene<T> {
 
     private static final long ALL = Long.MAX_VALUE;
@@ -69,7 +69,10 @@ abstract class HistoryContract<T> extends AttachedScene<T> {
         assertThat(read(5, 10, 1_000)).isEqualTo(new Page(List.of(), 0, 0, 0, false));
     }
 
-    /** Guards against this failure: paged by sequence, v1 was still open when its page passed, and v2 came on the next. */
+    /**
+     * When paging by sequence, v1 could be uncommitted while its page was read, so that the next page returned v2
+     * without it.
+     */
     @Test
     void a_page_never_shows_a_version_without_those_before_it() throws Exception {
         T early = harness.begin();

@@ -109,7 +109,9 @@ abstract class KeyContract<T> extends Scene<T> {
         assertThat(version()).isEqualTo(1);
     }
 
-    /** The same command again: it made new event ids, since it does not know of the first. */
+    /**
+     * Builds a retry of the same command. It has new event ids, because the caller is unaware of the first attempt.
+     */
     private static Given repeat() {
         return Given.to("a").key("cmd-1").event();
     }

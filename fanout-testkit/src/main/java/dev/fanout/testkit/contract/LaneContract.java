@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Lanes: each has outbox ids, a frontier, a lease and a wake of its own. */
+/** Tests that each lane has its own outbox ids, frontier, lease and notifications. */
 abstract class LaneContract<T> extends Scene<T> {
 
     private static final int BULK = 3;
@@ -115,7 +115,7 @@ abstract class LaneContract<T> extends Scene<T> {
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> store.wakes().hold(BULK));
         appended(Given.to("a").event(route(assets(0)), onBulk()));
-        // first, since wakes that arrive together may be told as one
+        // checked first, because simultaneous notifications may be coalesced
         assertThat(ear.until("appended " + Look.LANE)).isEmpty();
         appended(Given.to("b").event(onBulk()));
         appended(Given.to("c").event(route(assets(0))));
@@ -158,7 +158,7 @@ abstract class LaneContract<T> extends Scene<T> {
         return read(partition).stream().map(LogRecord::event).toList();
     }
 
-    /** Two notifications of one commit come in any order. */
+    /** Two notifications from one commit may arrive in either order. */
     private Set<String> heardBoth() throws InterruptedException {
         Set<String> heard = new HashSet<>(ear.until("appended " + BULK));
         heard.add("appended " + BULK);

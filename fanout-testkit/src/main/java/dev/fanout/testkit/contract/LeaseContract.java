@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code Leases}. */
+/** Tests {@code Leases}. */
 abstract class LeaseContract<T> extends Scene<T> {
 
     private static final Duration LONG_LEASE = Duration.ofDays(1).minusMillis(1);

@@ -25,14 +25,14 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A queue on the stream of assets, whose lines a contract fills by itself. */
+/** Fixture with a queue on the assets stream. Tests enqueue items directly. */
 abstract class LineScene<T> extends Scene<T> {
 
     static final String QUEUE = "lines";
     static final String TENANT = EntityRef.DEFAULT_TENANT;
     static final Duration MINUTE = Duration.ofMinutes(1);
 
-    /** Over when the next statement looks. */
+    /** Expires before the next statement runs. */
     static final Duration AT_ONCE = Duration.ofNanos(1_000);
 
     static final int ATTEMPTS = 2;
@@ -42,7 +42,7 @@ abstract class LineScene<T> extends Scene<T> {
     Attachment queue;
     Lease lease;
 
-    /** Nine events of the entities a, b, c in turn, versions 1 to 3. */
+    /** Publishes nine events: versions 1 to 3 of the entities a, b and c, interleaved. */
     @BeforeEach
     void attachAndPublish() throws Exception {
         claims = store.claims();
@@ -57,7 +57,7 @@ abstract class LineScene<T> extends Scene<T> {
         lease = take("child/lines/0");
     }
 
-    /** Registers an instance, and puts all events into its line; returns the line's number. */
+    /** Registers an instance, enqueues all events for it and returns the number of its instance queue. */
     final long filled(InstanceSpec spec) {
         return filled(spec, read(assets(0)));
     }
@@ -79,7 +79,7 @@ abstract class LineScene<T> extends Scene<T> {
                 .toList();
     }
 
-    /** Writes a step that leaves the cursor where it is. */
+    /** Writes a checkpoint that enqueues items without moving the cursor. */
     final void enqueue(Enqueued enqueued) {
         Cursor from = store.cursors().cursor(queue, 0);
         store.cursors()
@@ -101,7 +101,7 @@ abstract class LineScene<T> extends Scene<T> {
         return claims.claim(List.of(line), most, MINUTE, ATTEMPTS);
     }
 
-    /** Says what was claimed as people would: a1 is version 1 of entity a. */
+    /** Returns a short name for each claim: a1 is version 1 of entity a. */
     final List<String> names(List<Claim> claimed) {
         Map<Long, String> entities = new HashMap<>();
         read(assets(0))

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** {@code Log.read}. */
+/** Tests {@code Log.read}. */
 abstract class LogContract<T> extends Scene<T> {
 
     private static final String PAYLOAD = "{\"n\": 1}";

@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Builds a relay's requests for the contract: everything beyond the start, with events, if nothing else is said. */
+/** Builds a relay's poll request. By default it covers the whole outbox and asks for the events. */
 final class Look {
 
     static final int LANE = 0;

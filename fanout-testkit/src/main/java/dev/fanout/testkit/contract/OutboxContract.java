@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** {@code Outbox.publish}: order, positions, limits, and what comes back. */
+/** Tests {@code Outbox.publish}: order, positions, limits and results. */
 abstract class OutboxContract<T> extends Scene<T> {
 
     private static final int WRITERS = 8;
@@ -152,8 +152,8 @@ abstract class OutboxContract<T> extends Scene<T> {
         append(older, Given.to("b").event(route(assets(0))));
         long id = harness.id(younger);
         harness.commit(older);
-        // the younger one holds an outbox id below the older one's, and is above every id that has ended: a snapshot's
-        // own upper end would be too low here
+        // The newer transaction holds a lower outbox id than the older one, and its transaction id exceeds all
+        // completed ones. The snapshot's xmax would be too low a bound here.
         Publication look = publish(new Look(takeLane()));
         assertThat(look.placed()).hasSize(1);
         assertThat(look.next()).isGreaterThan(id);

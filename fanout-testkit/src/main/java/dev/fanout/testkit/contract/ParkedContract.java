@@ -28,7 +28,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code Parked}, and what steps do to it. In the log: a v1, b v1, a v2, a v3. */
+/** Tests {@code Parked} and how checkpoints change it. The log contains a v1, b v1, a v2, a v3. */
 abstract class ParkedContract<T> extends Scene<T> {
 
     private static final String PAYLOAD = "{\"n\": 1}";
@@ -240,7 +240,7 @@ abstract class ParkedContract<T> extends Scene<T> {
         other.wakes().stop();
     }
 
-    /** Guards against this failure: a NUL in an exception's text, which the library itself stores, was refused by the database. */
+    /** The library stores exception messages, which may contain characters such as NUL that the database rejects. */
     @Test
     void any_text_is_a_cause() {
         String text = "a\0b\ud800c\udc00\ud83d\ude42" + "x".repeat(1_000_000);
@@ -323,7 +323,7 @@ abstract class ParkedContract<T> extends Scene<T> {
         return store.parked().events(child("search"), entity, limit, bytes);
     }
 
-    /** In the order of their entities' ids, since several may be parked at one moment. */
+    /** Sorts by entity id, because several entities may be parked at the same instant. */
     private ParkedEntity listed(int n) {
         return store.parked().list(child("search"), 10).stream()
                 .sorted((one, other) ->

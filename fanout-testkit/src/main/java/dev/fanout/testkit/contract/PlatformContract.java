@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** {@code Platform.executeAll}. */
+/** Tests {@code Platform.executeAll}. */
 abstract class PlatformContract<T> extends Scene<T> {
 
     @Test
@@ -91,7 +91,7 @@ abstract class PlatformContract<T> extends Scene<T> {
         assertThat(await(waiting)).isTrue();
     }
 
-    /** Whatever the thread's interrupt says. */
+    /** Waits for the latch, ignoring interrupts. */
     private static void spinUntil(CountDownLatch latch) {
         while (latch.getCount() > 0) {
             Thread.onSpinWait();

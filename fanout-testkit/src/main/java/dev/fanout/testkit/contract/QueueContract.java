@@ -44,7 +44,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Instances of a queue, and what is put into their lines. */
+/** Tests queue instances and enqueueing. */
 abstract class QueueContract<T> extends Scene<T> {
 
     private static final String LINES = "lines";
@@ -287,17 +287,17 @@ abstract class QueueContract<T> extends Scene<T> {
         assertThat(queues.depths(List.of(quick, slow), 10)).isEqualTo(Map.of(quick, 4, slow, 3));
     }
 
-    /** A node may still have in memory what the log no longer holds. */
+    /** A node may still cache records that the log no longer holds. */
     @Test
     void pruning_forgets_nothing_that_a_queue_which_begins_anew_has_yet_to_pass() {
-        // Without the last record: its entry outlives the pruning, and would keep out all earlier versions.
+        // Omit the last record: its entry survives pruning and would suppress all earlier versions.
         Enqueued all = deliveredAndAttachedAnew(0, 1, 2);
         removeAllButTheLast();
         store.cursors().advance(step(4, all));
         assertThat(queues.depths(List.of(stored("a").no()), 10).values()).containsExactly(3);
     }
 
-    /** What is parked outlives its record, and comes when it is requeued. */
+    /** A parked event outlives its log record and is delivered when requeued. */
     @Test
     void nor_what_it_has_passed_and_parked() {
         Enqueued all = deliveredAndAttachedAnew(0, 1, 2);
@@ -347,7 +347,7 @@ abstract class QueueContract<T> extends Scene<T> {
             answer = store.attachments().delete("assets", 3);
         }
         assertThat(answer).isEqualTo(new Deletion.Gone());
-        // detached, four records, one item that is held and three that wait, four that were known as delivered, three
+        // the detach, four records, one item in retry backoff and three waiting, four delivered entries, three
         // instances
         assertThat(removed).containsExactly(0L, 3L, 1L, 1L, 3L, 3L, 1L, 3L);
         assertThat(queues.changes(LINES, 0, 10)).isEmpty();

@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Where a rebuild may go, and who may take it there. */
+/** Tests a rebuild's state transitions and which owner may perform them. */
 abstract class RebuildContract<T> extends RebuiltScene<T> {
 
     @Test
@@ -235,7 +235,7 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
         assertThat(latest().state()).isEqualTo(State.CANCELLED);
     }
 
-    /** Begins a drill and fills its copy. */
+    /** Begins a drill and backfills its generation. */
     private Lease compare() {
         history.begin(new Order("search", Form.DRILL, false, false, "00000000000000f5"));
         Lease lead = take("rebuild/search");
@@ -310,7 +310,7 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
         assertThat(stored("search@2").attachment().generation()).isEqualTo(2);
     }
 
-    /** A node that was away for long may still be about to drop the copy that had it before. */
+    /** A node that was paused for a long time may still be about to drop the generation that previously used it. */
     @Test
     void nor_is_it_after_a_rebuild_in_place() {
         history.begin(BESIDE);

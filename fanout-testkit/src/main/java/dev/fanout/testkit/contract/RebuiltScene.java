@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A scene in which the child {@code search} is rebuilt. */
+/** Fixture for tests that rebuild the child {@code search}. */
 abstract class RebuiltScene<T> extends AttachedScene<T> {
 
     static final long ALL = Long.MAX_VALUE;
@@ -31,7 +31,7 @@ abstract class RebuiltScene<T> extends AttachedScene<T> {
         history.move(lease, rebuild, partition, left(rebuild, partition), new Place(1, 9, ALL, 10, 7, true));
     }
 
-    /** The ledger's head of what is filled. */
+    /** Returns the stored cursor of the attachment being backfilled. */
     Cursor left(Rebuilding rebuild, int partition) {
         return store.leases().survey().layout().attachments().stream()
                 .filter(one -> one.no() == rebuild.attachment())

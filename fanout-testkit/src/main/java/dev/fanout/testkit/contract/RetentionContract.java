@@ -20,7 +20,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code Retention}, and how long a stream says that it keeps its records. */
+/** Tests {@code Retention} and a stream's declared retention period. */
 abstract class RetentionContract<T> extends Scene<T> {
 
     private static final Duration HOUR = Duration.ofHours(1);

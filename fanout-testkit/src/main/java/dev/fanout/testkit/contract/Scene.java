@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** One node's open store, with a stream of two partitions, one of one partition, and two children. */
+/** Base fixture: an open store with two streams (of two partitions and of one) and two children. */
 abstract class Scene<T> {
 
     static final StreamSpec ASSETS =
@@ -69,7 +69,7 @@ abstract class Scene<T> {
         return new Declaration(List.of(ASSETS, AUDIT), List.of(SEARCH, TABLE), new TextCodec(), settings);
     }
 
-    /** One more node on the same database, open. */
+    /** Opens a store for another node on the same database. */
     Store<T> anotherNode() throws Exception {
         Store<T> other = harness.connect();
         other.open(declaration(Settings.defaults()));
@@ -100,7 +100,7 @@ abstract class Scene<T> {
         return store.appends().append(tx, batch);
     }
 
-    /** Appends in a transaction of its own, which is rolled back if the append is refused. */
+    /** Appends in a new transaction, which is rolled back if the append is rejected. */
     List<Result> appended(Given... appends) throws Exception {
         T tx = harness.begin();
         List<Result> results;
@@ -125,7 +125,7 @@ abstract class Scene<T> {
         return found;
     }
 
-    /** Takes what nobody has: not yet, or not any more. */
+    /** Acquires a lease that has no owner. */
     Lease take(String resource) {
         long token = store.leases().survey().leases().stream()
                 .filter(one -> one.resource().equals(resource))
@@ -136,7 +136,7 @@ abstract class Scene<T> {
         return store.leases().take(resource, token, node).orElseThrow();
     }
 
-    /** Takes what another node owns, which is then stale. */
+    /** Takes over another node's lease, which makes the given lease stale. */
     Lease takeOver(Lease lease) {
         long node = store.leases().join("usurper", Duration.ofSeconds(10), Set.of("search", "table"));
         return store.leases().take(lease.resource(), lease.token(), node).orElseThrow();
@@ -158,7 +158,7 @@ abstract class Scene<T> {
         return store.outbox().waiting(Look.LANE);
     }
 
-    /** A child as another attachment of it would be. */
+    /** Returns the attachment with a different epoch. */
     Layout.Attachment ofAnotherEpoch(Layout.Attachment own) {
         return new Layout.Attachment(
                 own.no(),

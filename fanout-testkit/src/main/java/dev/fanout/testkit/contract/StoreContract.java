@@ -5,8 +5,8 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What every store must do: the tests of each interface of {@code dev.fanout.spi}. Extend it, say how a database is
- * made, and run it with JUnit.
+ * Contract tests for the interfaces in {@code dev.fanout.spi}, which every store must pass. Extend this class,
+ * implement {@link #harness()} and run it with JUnit.
  *
  * @param <T> the transaction handle of the store
  */
@@ -17,10 +17,10 @@ public abstract class StoreContract<T> {
     protected StoreContract() {}
 
     /**
-     * Makes an empty database, for one test.
+     * Creates an empty database for one test.
      *
-     * @return the harness; the contract closes it
-     * @throws Exception any failure fails the test
+     * @return the harness, which the contract closes
+     * @throws Exception on any failure, which fails the test
      */
     protected abstract Harness<T> harness() throws Exception;
 
@@ -60,7 +60,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** From the outbox to the log. */
+    /** Publication from the outbox to the log. */
     @Nested
     class Publishing extends OutboxContract<T> {
         @Override
@@ -69,7 +69,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** What may not be missed, and when nothing may be published. */
+    /** Late commits and frontiers. */
     @Nested
     class Looking extends FrontierContract<T> {
         @Override
@@ -87,7 +87,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** The published streams. */
+    /** Log reads. */
     @Nested
     class Reading extends LogContract<T> {
         @Override
@@ -114,7 +114,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** What is set aside. */
+    /** Parked entities. */
     @Nested
     class SettingAside extends ParkedContract<T> {
         @Override
@@ -123,7 +123,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** What is passed on to a child stream. */
+    /** Forwarding to child streams. */
     @Nested
     class PassingOn extends ForwardContract<T> {
         @Override
@@ -141,7 +141,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** What waits in queues, worked off. */
+    /** Claims and acknowledgements of queue items. */
     @Nested
     class Claiming extends ClaimContract<T> {
         @Override
@@ -150,7 +150,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** Queues in which much is in flight or waits. */
+    /** Queues with many waiting or in-flight items. */
     @Nested
     class Crowding extends BusyLineContract<T> {
         @Override
@@ -168,7 +168,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** Reading what is due. */
+    /** Delayed reads. */
     @Nested
     class Delaying extends DelayContract<T> {
         @Override
@@ -177,7 +177,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** Threads. */
+    /** Concurrent task execution. */
     @Nested
     class RunningTogether extends PlatformContract<T> {
         @Override
@@ -195,7 +195,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** Children that come and go. */
+    /** Attaching and detaching children. */
     @Nested
     class Attaching extends AttachmentContract<T> {
         @Override
@@ -204,7 +204,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** The events of all entities. */
+    /** Event history. */
     @Nested
     class Remembering extends HistoryContract<T> {
         @Override
@@ -213,7 +213,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** The rebuilds that read them. */
+    /** Rebuilds from history. */
     @Nested
     class Rebuilding extends RebuildContract<T> {
         @Override
@@ -222,7 +222,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** What those begin with, and take along. */
+    /** State that a rebuilt attachment starts with and inherits. */
     @Nested
     class Succeeding extends SuccessionContract<T> {
         @Override
@@ -231,7 +231,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** Streams that are deleted. */
+    /** Stream deletion. */
     @Nested
     class Deleting extends DeletionContract<T> {
         @Override
@@ -240,7 +240,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** How far everything is. */
+    /** Backlog figures. */
     @Nested
     class Measuring extends DistanceContract<T> {
         @Override
@@ -249,7 +249,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** Old records that go. */
+    /** Log retention. */
     @Nested
     class Retaining extends RetentionContract<T> {
         @Override
@@ -258,7 +258,7 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** The events of each tenant. */
+    /** Per-tenant event numbering. */
     @Nested
     class Numbering extends TenantContract<T> {
         @Override

@@ -26,12 +26,12 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What the attachment that a rebuild fills begins with, and what it takes along from the child. */
+/** Tests the initial state of a rebuild's attachment and what it inherits from the child. */
 abstract class SuccessionContract<T> extends RebuiltScene<T> {
 
     private static final Duration HOUR = Duration.ofHours(1);
 
-    /** In the log are three records that are not due; the child was attached behind them. */
+    /** Attaches the child after three records that are not yet due. */
     private void attachLate() throws Exception {
         publishThree();
         attachments.detach("search");
@@ -123,7 +123,7 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
                 Optional.empty());
     }
 
-    /** The child has the first of three versions, which are ahead of its cursor. */
+    /** Delivers the first of three versions ahead of the child's cursor. */
     private Attachment deliverAhead() throws Exception {
         publishThree();
         Attachment child = stored("search").attachment();
@@ -183,7 +183,7 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
         assertThat(history.proceed(lead, running(), State.FILLING)).isTrue();
     }
 
-    /** Its stream may get everything once more. */
+    /** The child's stream may receive every event again. */
     @Test
     void what_the_cursor_had_passed_is_known_as_long_as_the_child_needs_a_rebuild() throws Exception {
         publishThree();
@@ -265,7 +265,7 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
         assertThat(earlier(0)).isEqualTo(new Earlier(3, Map.of(entityNo(), 1L)));
     }
 
-    /** The step that would have said so was refused. */
+    /** The checkpoint that would have recorded the delivery was rejected. */
     @Test
     void what_was_delivered_when_the_attachment_was_over_is_known_once_it_is_told() throws Exception {
         Attachment before = deliverAhead();
@@ -307,7 +307,7 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
         assertThat(history.beginning("search")).isEmpty();
     }
 
-    /** No lease keeps anybody from a foreign store. */
+    /** A lease cannot fence writes to an external store. */
     @Test
     void a_child_is_marked_whose_store_was_emptied_when_others_had_filled_it() {
         history.begin(IN_PLACE);

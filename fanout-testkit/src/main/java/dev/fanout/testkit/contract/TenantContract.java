@@ -26,7 +26,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Streams that are partitioned by tenant: the numbers that they give, and {@code Tenants}. */
+/** Tests {@code Tenants} and event numbering in streams partitioned by tenant. */
 abstract class TenantContract<T> extends Scene<T> {
 
     private static final StreamSpec ORDERS =
@@ -46,7 +46,10 @@ abstract class TenantContract<T> extends Scene<T> {
         return new Declaration(streams, List.of(), new TextCodec(), Settings.defaults());
     }
 
-    /** Storing a stream that numbers events has ended whatever ownership there was, and given a token to what was never taken. */
+    /**
+     * Reads the current token first: storing a stream that numbers events revokes the lane's lease and assigns a token,
+     * even if it was never owned.
+     */
     private Lease takeFree() {
         String resource = "lane/" + Look.LANE;
         long token = store.leases().survey().leases().stream()

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code Wakes}. That something is not heard is shown by what comes after it: another node gives a lease back, and
- * since wakes arrive in the order of the commits, all that was to be heard before has been heard by then.
+ * Tests {@code Wakes}. To show that a notification was not sent, another node releases a lease as a marker.
+ * Notifications arrive in commit order, so all earlier ones arrive before the marker.
  */
 abstract class WakeContract<T> extends Scene<T> {
 
@@ -204,7 +204,7 @@ abstract class WakeContract<T> extends Scene<T> {
                 .until(() -> store.wakes().hold(Look.LANE));
     }
 
-    /** Everything that was heard of what has been committed so far. */
+    /** Returns the notifications of all commits so far. */
     private List<String> heard() throws InterruptedException {
         other.leases().release(fence);
         List<String> heard = ear.until("released");

@@ -1,4 +1,4 @@
-/** What every store must pass. Start at {@code StoreContract}. */
+/** Contract tests that every store must pass. Start at {@code StoreContract}. */
 @NullMarked
 package dev.fanout.testkit.contract;
 
