@@ -10,17 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Runs short external programs to their end. */
+/** Runs short-lived external programs to completion. */
 public final class Command {
 
     private Command() {}
 
-    /**
-     * How a program ended.
-     *
-     * @param exitCode its exit code
-     * @param output what it wrote to standard output and error
-     */
+    /** A program's exit code and its combined standard output and error. */
     public record Result(int exitCode, String output) {}
 
     /**

@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Asks for a Docker daemon in milliseconds. Testcontainers takes seconds to find out that there is none, and is loaded
- * only if this says yes.
+ * Detects a Docker daemon in milliseconds. Testcontainers takes seconds to find that there is none, so it is loaded
+ * only if this check succeeds.
  */
 final class DockerDaemon {
 
@@ -31,13 +31,13 @@ final class DockerDaemon {
 
     private DockerDaemon() {}
 
-    /** Whether Testcontainers is on the class path and a daemon answers where it would look for one. */
+    /** Returns whether Testcontainers is on the class path and a daemon responds at an address that it would use. */
     static boolean isUsable() {
         return DockerDaemon.class.getClassLoader().getResource(TESTCONTAINERS) != null
                 && address(Optional.ofNullable(System.getenv("DOCKER_HOST"))).isPresent();
     }
 
-    /** The address of the daemon that answers. */
+    /** Returns the address of the first daemon that responds. */
     static Optional<String> address(Optional<String> dockerHost) {
         Stream<String> candidates = dockerHost
                 .map(Stream::of)
@@ -56,7 +56,7 @@ final class DockerDaemon {
         }
     }
 
-    // A TCP daemon may speak TLS, so that only the connection tells.
+    // A TCP daemon may require TLS, so check only that it accepts connections.
     private static boolean listens(URI uri) throws IOException {
         SocketAddress address = new InetSocketAddress(String.valueOf(uri.getHost()), Math.max(uri.getPort(), 0));
         try (Socket socket = new Socket()) {

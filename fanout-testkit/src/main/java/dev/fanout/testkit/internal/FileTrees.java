@@ -36,7 +36,7 @@ final class FileTrees {
         });
     }
 
-    /** Deletes a directory, also one in which a dying server still deletes files of its own. */
+    /** Deletes a directory, even while an exiting server is deleting files in it. */
     static void delete(Path root) throws IOException {
         if (!Files.exists(root)) {
             return;

@@ -4,12 +4,12 @@ package dev.fanout.testkit.internal;
 import java.nio.ByteBuffer;
 
 /**
- * Reads what a PostgreSQL client sends, piece by piece as it is read from the socket, and counts the times that the
- * client waits for the server: a piece ends with a message that asks for an answer. One that is followed by more in the
- * same piece is not waited for (pgjdbc sends {@code BEGIN} with the first statement). Confined to one thread.
+ * Parses the chunks that a PostgreSQL client sends, to count round trips. The client waits if a chunk ends with a
+ * message that requests a response. Such a message in the middle of a chunk does not count (pgjdbc sends {@code BEGIN}
+ * with the first statement). Not thread-safe.
  *
- * <p>A message is a type byte, a length that counts itself, and content; only those before and at the startup have no
- * type. See the PostgreSQL manual, "Frontend/Backend Protocol", "Message Formats".
+ * <p>A message consists of a type byte, a length that includes itself, and a body. Startup messages have no type byte.
+ * See the PostgreSQL manual, "Frontend/Backend Protocol", "Message Formats".
  */
 final class FrontendMessages {
 
@@ -30,7 +30,7 @@ final class FrontendMessages {
     private long toSkip;
     private boolean asksForAnswer;
 
-    /** Reads one piece and tells whether the client waits after it. */
+    /** Parses one chunk and returns whether the client now waits for a response. */
     boolean endsInWait(byte[] bytes, int length) {
         int i = 0;
         while (i < length && phase != Phase.UNREADABLE) {

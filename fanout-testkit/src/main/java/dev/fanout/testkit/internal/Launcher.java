@@ -11,15 +11,16 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * What stands before a program so that it runs here at all and dies with its parent.
+ * A command prefix that runs a program as a non-root user and ends it when its parent exits.
  *
- * <p>PostgreSQL refuses to run as root. Root therefore enters a user namespace in which it is nobody ({@code unshare
- * -U}; files keep their owner) or, where a container forbids that, becomes nobody for real, which needs the files to
- * be handed over. {@code setpriv --pdeathsig} asks the kernel to signal the program when its parent goes, however it
- * goes. All of these replace themselves by the program: the process that Java sees is the program itself.
+ * <p>PostgreSQL refuses to run as root. Root therefore enters a user namespace in which it appears as {@code nobody}
+ * ({@code unshare -U}; files keep their owner). If a container forbids that, it switches to the real user {@code
+ * nobody}, which must then own the files. {@code setpriv --pdeathsig} makes the kernel signal the program when its
+ * parent exits for any reason. All of these tools exec the program, so the process that Java sees is the program
+ * itself.
  *
- * @param prefix the words before the program
- * @param asNobody whether the program runs as another user, who must own what it writes
+ * @param prefix the arguments that precede the program
+ * @param asNobody whether the program runs as {@code nobody}, which must own the files that it writes
  */
 public record Launcher(List<String> prefix, boolean asNobody) {
 
@@ -29,19 +30,19 @@ public record Launcher(List<String> prefix, boolean asNobody) {
     private static final Launcher UNSHARED = new Launcher(List.of("unshare", "-U"), false);
     private static final Launcher UNSHARED_TIED = new Launcher(join(UNSHARED.prefix, TIED.prefix), false);
 
-    /** Root turned into nobody for real: for containers that forbid user namespaces. */
+    /** Switches from root to {@code nobody}, for containers that forbid user namespaces. */
     static final Launcher NOBODY_TIED = new Launcher(
             List.of("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--pdeathsig", "INT"), true);
 
-    /** Copies the words. */
+    /** Copies the prefix. */
     public Launcher {
         prefix = List.copyOf(prefix);
     }
 
     /**
-     * The launcher for PostgreSQL that works here.
+     * Returns the first launcher for PostgreSQL that works on this machine.
      *
-     * @throws IllegalStateException if this is root and nothing that would make it an ordinary user is allowed
+     * @throws IllegalStateException if the JVM runs as root and cannot drop privileges
      */
     public static Launcher forPostgres() {
         if (!isLinux()) {
@@ -55,18 +56,18 @@ public record Launcher(List<String> prefix, boolean asNobody) {
                 .inOwnSession();
     }
 
-    /** The words that make a child JVM end when its parent does, however that ends; none where that can't be had. */
+    /** Returns the prefix that kills a child JVM when its parent exits, or an empty list if unsupported. */
     public static List<String> tiedToParent() {
         List<String> words = pdeathsig("KILL");
         return isLinux() && new Launcher(words, false).works() ? words : List.of();
     }
 
-    /** The whole command line of a program. */
+    /** Returns the command with the prefix added. */
     public List<String> launching(List<String> command) {
         return join(prefix, command);
     }
 
-    /** Makes the user that the program runs as the owner of everything at and under the path. */
+    /** Recursively transfers ownership of the path to the user that the program runs as. */
     public void handOver(Path path) {
         if (!asNobody) {
             return;

@@ -20,10 +20,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A child process that is read and written by lines.
+ * A child process with line-based input and output.
  *
- * <p>The thread that starts it reads its output to the end, so that it lives as long as the child: a parent's death
- * signal is tied to the starting thread.
+ * <p>The thread that starts the child also reads its output, and so lives as long as the child. This is required
+ * because the kernel sends the parent-death signal when the starting thread exits.
  */
 public final class LineProcess {
 
@@ -48,17 +48,17 @@ public final class LineProcess {
         return process;
     }
 
-    /** The process id. */
+    /** Returns the process id. */
     public long pid() {
         return process().pid();
     }
 
-    /** Whether it runs. */
+    /** Returns whether the process is running. */
     public boolean isAlive() {
         return process().isAlive();
     }
 
-    /** Waits for a line after the last one that was awaited; empty if the output or the time ends before. */
+    /** Waits for a match after the previously awaited line. Returns empty on timeout or end of output. */
     public Optional<MatchResult> awaitLine(Pattern pattern, Duration limit) {
         lock.lock();
         try {
@@ -90,7 +90,7 @@ public final class LineProcess {
 
     /** Sends SIGKILL and waits for the end. */
     public void kill() {
-        // Not Process.destroy..: that closes the streams, and with them what the child said last is lost.
+        // Process.destroyForcibly would close the streams and lose the child's last output.
         process().toHandle().destroyForcibly();
         process().onExit().join();
     }
@@ -100,7 +100,7 @@ public final class LineProcess {
         process().toHandle().destroy();
     }
 
-    /** Its exit code, if it ends in time. */
+    /** Waits for the exit code. Returns empty on timeout. */
     public Optional<Integer> awaitExit(Duration limit) {
         try {
             boolean ended = process().waitFor(limit.toNanos(), TimeUnit.NANOSECONDS);
@@ -111,7 +111,7 @@ public final class LineProcess {
         }
     }
 
-    /** Whether it has closed its output, as a process that ends does. */
+    /** Returns whether the process has closed its output, which normally means that it has exited. */
     public boolean isOutputComplete() {
         lock.lock();
         try {
@@ -130,7 +130,7 @@ public final class LineProcess {
         }
     }
 
-    /** All lines so far. */
+    /** Returns all output so far. */
     public String output() {
         lock.lock();
         try {

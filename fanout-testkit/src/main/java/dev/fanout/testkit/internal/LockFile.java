@@ -11,17 +11,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A lock between processes that the kernel lets go of when its holder dies. */
+/** An inter-process lock that the kernel releases when its holder exits. */
 final class LockFile implements AutoCloseable {
 
-    /** A piece of work that touches files. */
+    /** A file operation. */
     interface Work<R> {
         R run() throws IOException;
     }
 
     /**
-     * What this JVM holds. MUST be asked before a file is opened: POSIX lets go of all of a process's locks on a file when
-     * it closes any descriptor of it, and a lock lost that way let other JVMs delete the directory of a running server.
+     * The locks that this JVM holds. MUST be checked before opening a file: closing any descriptor releases all of the
+     * process's POSIX locks on that file, which would let other JVMs delete a running server's directory.
      */
     private static final Set<Path> HELD_HERE = ConcurrentHashMap.newKeySet();
 
@@ -33,7 +33,7 @@ final class LockFile implements AutoCloseable {
         this.channel = channel;
     }
 
-    /** Does the work while no other thread of any JVM does work under the same file. */
+    /** Runs the work while holding the lock, excluding other threads and JVMs. */
     @SuppressWarnings("try")
     static <R> R exclusively(Path file, Work<R> work) {
         // File locks are per JVM, not per thread: two threads would get an exception instead of waiting.
@@ -47,7 +47,7 @@ final class LockFile implements AutoCloseable {
         }
     }
 
-    /** Takes the lock until {@link #close()} or the end of this JVM; empty if someone else has it. */
+    /** Acquires the lock until {@link #close()} or JVM exit. Returns empty if it is already held. */
     static Optional<LockFile> tryTake(Path file) throws IOException {
         if (!HELD_HERE.add(file)) {
             return Optional.empty();

@@ -14,20 +14,23 @@ import java.nio.file.attribute.UserPrincipal;
 import java.util.Optional;
 import java.util.Set;
 
-/** Where the testkit keeps files: a cache per user that stays, and places per user for what a test leaves behind. */
+/** Locates the testkit's per-user directories: a persistent cache and temporary space for test data. */
 final class Places {
 
     private static final String NAME = "fanout-testkit";
 
-    /** Linux's file system in memory. A copy of a template takes a third of the time of one on a disk. */
+    /** Linux's in-memory file system. Cloning a template there takes a third of the time that it takes on disk. */
     private static final Path MEMORY = Path.of("/dev/shm");
 
-    /** What a few servers at once may fill, and the JVMs that use them take as much again. */
+    /** Space for a few concurrent servers. The JVMs that use them need the same amount again. */
     private static final long PLENTY = 8L << 30;
 
     private Places() {}
 
-    /** The cache of unpacked binaries; also where durable servers live, since a temporary directory may be memory. */
+    /**
+     * Returns the cache of unpacked binaries. Durable servers also use it, because the temporary directory may be in
+     * memory.
+     */
     static Path cache(Launcher launcher) {
         if (launcher.asNobody()) {
             return temporary(launcher);
@@ -40,14 +43,14 @@ final class Places {
                 .orElseGet(() -> temporary(launcher));
     }
 
-    /** The place under the system's temporary directory. */
+    /** Returns this user's directory under the system's temporary directory. */
     static Path temporary(Launcher launcher) {
         return under(Path.of(System.getProperty("java.io.tmpdir")), launcher);
     }
 
     /**
-     * The place for data that no crash need leave: in memory where there is plenty, unless somebody chose a temporary directory.
-     * Nothing may be run from there.
+     * Returns the directory for non-durable data: in memory if there is enough, unless a custom temporary directory is
+     * set. Do not execute programs from it.
      */
     static Path forgetful(Launcher launcher) {
         return System.getProperty("java.io.tmpdir").equals("/tmp") && hasPlenty()
@@ -67,7 +70,7 @@ final class Places {
     }
 
     private static Path under(Path parent, Launcher launcher) {
-        // Of its own where another user must get in: an existing one may be closed to them.
+        // Use a separate directory for the user nobody, which may have no access to an existing one.
         String name = NAME + "-" + System.getProperty("user.name") + (launcher.asNobody() ? "-nobody" : "");
         Path path = parent.resolve(name);
         try {
@@ -97,7 +100,7 @@ final class Places {
         }
     }
 
-    // MUST refuse: whoever made the directory first could plant programs that we would then run.
+    // MUST reject a directory owned by another user, who could plant programs that the testkit would then run.
     private static void refuseIfForeign(Path path) throws IOException {
         Path probe = Files.createTempFile(path, "owner", null);
         UserPrincipal me = Files.getOwner(probe);

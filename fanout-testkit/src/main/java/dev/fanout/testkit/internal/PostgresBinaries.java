@@ -20,18 +20,18 @@ import java.util.zip.CRC32;
 import java.util.zip.CheckedInputStream;
 
 /**
- * PostgreSQL's programs, unpacked from the archive that a Maven artifact of {@code io.zonky.test.postgres} brings or
- * installed on the machine, and an empty cluster made by its {@code initdb}.
+ * The PostgreSQL programs and an empty cluster created by their {@code initdb}. The programs are either installed on
+ * the machine or unpacked from an {@code io.zonky.test.postgres} Maven artifact.
  *
- * <p>Both are made once per user and archive, and kept in a cache: copying a cluster takes a tenth of making one. They
- * appear there in one move, under a lock between processes, so that nobody sees half of them.
+ * <p>Both are cached per user and archive, because copying a cluster is ten times faster than creating one. A cache
+ * entry is created under an inter-process lock and moved into place atomically, so it is never seen incomplete.
  */
 public final class PostgresBinaries {
 
     /** The superuser of every cluster made here; it needs no password. */
     public static final String USER = "postgres";
 
-    // A part of the cache key: what an entry consists of.
+    // The format version of a cache entry; part of the cache key.
     private static final String LAYOUT = "1";
     private static final Duration INITDB_LIMIT = Duration.ofMinutes(2);
 
@@ -93,19 +93,18 @@ public final class PostgresBinaries {
         }
     }
 
-    /** The environment of every program: a locale that is sure to exist. */
+    /** Returns the environment for all programs, with a locale that always exists. */
     public static Map<String, String> environment() {
         return Map.of("LC_ALL", locale(), "TZ", "UTC");
     }
 
-    /** The path of one of the programs. */
+    /** Returns the path of a program. */
     public Path program(String name) {
         return bin.resolve(name);
     }
 
     /**
-     * Copies the empty cluster to a path that does not exist yet. All copies are one system to PostgreSQL: each can follow another
-     * as its standby.
+     * Copies the empty cluster to a new path. All copies share a system identifier, so any can be a standby of another.
      */
     public void copyClusterTo(Path directory, boolean standby) {
         try {

@@ -16,11 +16,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * One running postmaster, a child process of this JVM.
+ * A running postmaster, as a child process of this JVM.
  *
- * <p>Its log is read by the thread that started it. That thread lives until the last writer of the log is gone, and it
- * MUST: the kernel sends the parent's death signal when the starting <em>thread</em> ends, not the JVM. Readiness is
- * read from the log and not asked for by connecting, since a connection may be answered by someone else's server.
+ * <p>The thread that starts it also reads its log, and MUST live until the last writer of the log exits: the kernel
+ * sends the parent-death signal when the starting <em>thread</em> ends, not the JVM. Readiness is detected from the
+ * log, because a test connection could reach a different server.
  */
 public final class PostgresProcess {
 
@@ -48,32 +48,31 @@ public final class PostgresProcess {
         return process;
     }
 
-    /** The postmaster's process id. */
+    /** Returns the postmaster's process id. */
     public long pid() {
         return process().pid();
     }
 
-    /** Whether it runs. */
+    /** Returns whether the postmaster is running. */
     public boolean isAlive() {
         return process().isAlive();
     }
 
-    /** Whether a process is one of the server's: the postmaster or a child of it. */
+    /** Returns whether a process is the postmaster or one of its children. */
     public boolean owns(long pid) {
         return members().anyMatch(member -> member.pid() == pid);
     }
 
-    /** Kills postmaster and children with SIGKILL, as the end of a machine or a container does. */
+    /** Kills the postmaster and its children with SIGKILL, as when a container is killed. */
     public void kill() {
-        // An orphan would hold the shared memory, and a restart be refused; one that waits for a lock of the dead does
-        // so for ever.
-        // So the postmaster stands still first, and has no more children than are seen.
+        // Suspend the postmaster first so that it cannot fork after its children are listed. An orphan would hold the
+        // shared memory and block a restart, indefinitely if it waits for a lock held by a killed process.
         signalIfAlive(process().toHandle(), Signal.STOP);
         members().toList().forEach(ProcessHandle::destroyForcibly);
         awaitEnd();
     }
 
-    /** Ends the server in order with a signal that means shutdown; kills it if it does not. */
+    /** Sends a shutdown signal, and kills the server if it does not exit in time. */
     public void shutDown(Signal signal) {
         if (!isAlive()) {
             return;
@@ -92,7 +91,7 @@ public final class PostgresProcess {
         members().forEach(member -> signalIfAlive(member, signal));
     }
 
-    /** Backends come and go: one that has ended since it was listed needs no signal. */
+    /** Ignores a backend that has exited since it was listed. */
     private static void signalIfAlive(ProcessHandle member, Signal signal) {
         try {
             signal.sendTo(member.pid());
@@ -103,7 +102,7 @@ public final class PostgresProcess {
         }
     }
 
-    /** The last lines of the server's log. */
+    /** Returns the most recent lines of the server log. */
     public String log() {
         synchronized (log) {
             return String.join("\n", log);
@@ -167,7 +166,7 @@ public final class PostgresProcess {
         return started.join();
     }
 
-    // The end of the log is the end of the last process that could write it, orphans included.
+    // The log reaches end of file when its last writer exits, including orphans.
     private void awaitEnd() {
         ended.copy().orTimeout(PATIENCE.toMillis(), TimeUnit.MILLISECONDS).join();
     }

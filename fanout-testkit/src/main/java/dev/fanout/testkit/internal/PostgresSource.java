@@ -9,20 +9,19 @@ import java.util.Properties;
 import java.util.function.BooleanSupplier;
 
 /**
- * Where the tests' PostgreSQL comes from.
+ * The source of the PostgreSQL server for tests.
  *
- * @param kind the sort of source
- * @param value the JDBC URL or the image; empty for the embedded one
+ * @param value the JDBC URL or the image name; empty for the embedded server
  */
 public record PostgresSource(Kind kind, String value) {
 
-    /** The sorts of source. */
+    /** The kinds of source. */
     public enum Kind {
-        /** A server that somebody else runs. */
+        /** An externally managed server. */
         JDBC_URL,
         /** A container. */
         DOCKER,
-        /** A container, or the embedded one where none can be started: nobody asked for either. */
+        /** A container, falling back to the embedded server. Used if neither was requested explicitly. */
         DOCKER_OR_EMBEDDED,
         /** Binaries on the class path. */
         EMBEDDED
@@ -34,7 +33,7 @@ public record PostgresSource(Kind kind, String value) {
     private static final String BIN = "fanout.test.postgres.bin";
     private static final String DEFAULT_IMAGE = "postgres:17";
 
-    /** The source that this run's properties and environment choose; a daemon is only asked for if it matters. */
+    /** Returns the source selected by system properties and the environment. Probes for Docker only if necessary. */
     public static PostgresSource chosen() {
         return choose(System.getProperties(), System.getenv(), DockerDaemon::isUsable);
     }

@@ -27,7 +27,7 @@ public final class ProxiedConnection {
     private volatile boolean givenUp;
     private volatile boolean lost;
 
-    /** A connection that a client has made; it is connected on when the gate lets it. */
+    /** Wraps an accepted client socket. The server connection is opened once the gate allows it. */
     public ProxiedConnection(
             Socket client,
             Supplier<InetSocketAddress> target,
@@ -41,7 +41,7 @@ public final class ProxiedConnection {
         this.atEnd = atEnd;
     }
 
-    /** Begins to forward. */
+    /** Starts forwarding. */
     public void start() {
         toServer.setDaemon(true);
         toClient.setDaemon(true);
@@ -56,12 +56,12 @@ public final class ProxiedConnection {
         gate.nudge();
     }
 
-    /** Swallows everything from now on, and tells neither side. */
+    /** Drops all further data without notifying either side. */
     public void lose() {
         lost = true;
     }
 
-    /** Waits until nothing is forwarded any more. */
+    /** Waits for both forwarding threads to exit. */
     public void join() {
         try {
             toServer.join();
@@ -123,7 +123,7 @@ public final class ProxiedConnection {
                 out.write(chunk, 0, read);
             }
         }
-        // The end of a stream is data too: a black hole lets no FIN pass.
+        // A black hole must also hold back the FIN.
         if (gate.pass(flow, () -> givenUp) && !lost) {
             to.shutdownOutput();
         }

@@ -8,14 +8,14 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 
-/** What every piece of data passes on its way through a proxy, and may be held at. */
+/** Blocks or delays the data that passes through a proxy. */
 public final class ProxyGate {
 
     /** The two directions. */
     public enum Flow {
-        /** What the client says. */
+        /** Client requests. */
         TO_SERVER,
-        /** What the server answers. */
+        /** Server responses. */
         TO_CLIENT
     }
 
@@ -24,7 +24,7 @@ public final class ProxyGate {
     private final Set<Flow> held = EnumSet.noneOf(Flow.class);
     private Duration delay = Duration.ZERO;
 
-    /** Holds one direction, or lets it go. */
+    /** Blocks or unblocks one direction. */
     public void hold(Flow flow, boolean hold) {
         change(() -> {
             if (hold) {
@@ -35,12 +35,12 @@ public final class ProxyGate {
         });
     }
 
-    /** Makes everything wait this long before it passes. */
+    /** Sets the delay for each chunk. */
     public void delay(Duration wanted) {
         change(() -> delay = wanted);
     }
 
-    /** Lets everything pass at once. */
+    /** Removes all blocks and the delay. */
     public void open() {
         change(() -> {
             held.clear();
@@ -48,12 +48,12 @@ public final class ProxyGate {
         });
     }
 
-    /** Makes everyone at the gate look at the state of their connection again. */
+    /** Wakes waiting threads so that they recheck their connection's state. */
     void nudge() {
         change(() -> {});
     }
 
-    /** Waits until data may pass in a direction, or the connection is given up; tells whether it may pass. */
+    /** Waits until data may pass in a direction. Returns false if the connection is abandoned first. */
     boolean pass(Flow flow, BooleanSupplier givenUp) throws InterruptedException {
         lock.lockInterruptibly();
         try {

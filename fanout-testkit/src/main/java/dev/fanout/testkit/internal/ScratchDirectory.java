@@ -10,10 +10,10 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A directory of its own, gone at the latest with the next one after this JVM has ended.
+ * A temporary directory that is cleaned up even if its JVM is killed.
  *
- * <p>A JVM that is killed can't clean up. Each directory therefore has a lock file beside it, held for as long as the
- * directory is used; whoever makes a new one deletes those whose lock can be taken.
+ * <p>Each directory has a sibling lock file, held while it is in use. Creating a new directory deletes those whose lock
+ * is free.
  */
 public final class ScratchDirectory implements AutoCloseable {
 
@@ -25,12 +25,12 @@ public final class ScratchDirectory implements AutoCloseable {
         this.lock = lock;
     }
 
-    /** Makes a directory in memory where there is plenty of it, or else in the system's temporary directory. */
+    /** Creates a directory in memory if there is enough, otherwise in the system's temporary directory. */
     public static ScratchDirectory temporary(Launcher launcher) {
         return in(Places.forgetful(launcher));
     }
 
-    /** Makes a directory beside the user's cache, which is on a disk where the temporary one may be memory. */
+    /** Creates a directory in the user's cache, because the temporary directory may be in memory. */
     public static ScratchDirectory onDisk(Launcher launcher) {
         return in(Places.cache(launcher));
     }
@@ -39,7 +39,7 @@ public final class ScratchDirectory implements AutoCloseable {
     public static ScratchDirectory in(Path parent) {
         try {
             Path base = Files.createDirectories(parent.resolve("servers")).toRealPath();
-            // Making and sweeping exclude each other: a lock file between its creation and its lock looks abandoned.
+            // Creation and cleanup must be mutually exclusive: a new lock file appears abandoned until it is locked.
             return LockFile.exclusively(base.resolve(".sweeping"), () -> {
                 sweep(base);
                 return create(base);
@@ -49,7 +49,7 @@ public final class ScratchDirectory implements AutoCloseable {
         }
     }
 
-    /** Where it is. */
+    /** Returns the directory's path. */
     public Path path() {
         return path;
     }

@@ -10,12 +10,13 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The block of shared memory by which a server knows that another one still works on its data. The system lets go of a killed process's
- * memory when it has the time, and when whoever looks into that process has looked: a server that starts before that refuses to.
+ * Waits for a killed server's shared memory segment to be released. PostgreSQL refuses to start while a process is
+ * attached to the previous segment. The kernel detaches a killed process asynchronously, and only after other processes
+ * have finished inspecting it.
  */
 public final class SharedMemory {
 
-    /** Where Linux lists them; elsewhere nobody waits. */
+    /** Linux's list of segments. On other systems there is no wait. */
     private static final Path BLOCKS = Path.of("/proc/sysvipc/shm");
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -26,7 +27,10 @@ public final class SharedMemory {
 
     private SharedMemory() {}
 
-    /** Waits until no process has the memory of the server that worked on this data last. After half a minute the next server may say why not. */
+    /**
+     * Waits until no process is attached to the previous server's segment. Gives up after 30 seconds, leaving the next
+     * server to report the problem.
+     */
     public static void awaitFree(Path data) {
         Path left = data.resolve("postmaster.pid");
         if (!Files.exists(left) || !Files.exists(BLOCKS)) {
@@ -44,10 +48,10 @@ public final class SharedMemory {
     }
 
     /**
-     * Whether any process has the memory of a server.
+     * Returns whether any process is attached to a server's segment.
      *
-     * @param server the lines of its {@code postmaster.pid}, of which the seventh names key and id of the block
-     * @param blocks the system's list: key, id, permissions, size, two processes, how many are attached, and more
+     * @param server the lines of its {@code postmaster.pid}; the seventh holds the segment's key and id
+     * @param blocks the kernel's list: key, id, permissions, size, two process ids, attach count and further fields
      */
     static boolean isAttached(List<String> server, List<String> blocks) {
         if (server.size() <= LINE_OF_BLOCK) {

@@ -11,9 +11,9 @@ public enum Signal {
     INT,
     /** PostgreSQL: immediate shutdown, without a checkpoint. */
     QUIT,
-    /** The process stands still, its sockets stay open. */
+    /** Suspends the process; its sockets stay open. */
     STOP,
-    /** A process that stands still goes on. */
+    /** Resumes a suspended process. */
     CONT;
 
     /**
@@ -22,7 +22,7 @@ public enum Signal {
      * @throws IllegalStateException if there is no such process or it may not be signalled
      */
     public void sendTo(long pid) {
-        // The shell's own kill: slim images have no kill program.
+        // Use the shell builtin, because slim images have no kill program.
         List<String> command = List.of("sh", "-c", "kill -s \"$0\" \"$1\"", name(), Long.toString(pid));
         Command.Result result = Command.run(command, Map.of(), Duration.ofSeconds(10));
         if (result.exitCode() != 0) {

@@ -12,7 +12,7 @@ public final class Sql {
 
     private Sql() {}
 
-    /** The text of the statement of this name. */
+    /** Returns the text of the named statement. */
     public static String named(String name) {
         String resource = "/dev/fanout/testkit/sql/" + name + ".sql";
         try (InputStream bytes = Sql.class.getResourceAsStream(resource)) {
@@ -25,7 +25,7 @@ public final class Sql {
         }
     }
 
-    /** The same, for a statement that has the name of a database where parameters are not allowed. */
+    /** Returns the named statement with an identifier substituted, for positions that allow no bind parameter. */
     public static String named(String name, String placeholder, String identifier) {
         return fill(named(name), placeholder, identifier);
     }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Finds the threads that somebody started and left running. */
+/** Detects leaked threads. */
 public final class ThreadWatch {
 
     private final Set<Thread> before;
@@ -16,12 +16,12 @@ public final class ThreadWatch {
         this.before = before;
     }
 
-    /** Remembers the threads that are there now. */
+    /** Records the threads that exist now. */
     public static ThreadWatch begin() {
         return new ThreadWatch(Set.copyOf(Thread.getAllStackTraces().keySet()));
     }
 
-    /** The threads that came later and are alive when the grace is over; each has until then to end. */
+    /** Returns the new threads that are still alive after the grace period. */
     public List<Thread> leftAfter(Duration grace) {
         long end = System.nanoTime() + grace.toNanos();
         return Thread.getAllStackTraces().keySet().stream()
@@ -30,7 +30,7 @@ public final class ThreadWatch {
                 .toList();
     }
 
-    /** Names and stacks, for a message. */
+    /** Formats thread names and stack traces for a failure message. */
     public static String describe(List<Thread> threads) {
         return threads.stream().map(ThreadWatch::describe).collect(Collectors.joining());
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How the testkit does what it does: unpacking and running PostgreSQL, choosing where it comes from, finding leaks,
- * reading the wire protocol. Not an API. The entry points are {@link dev.fanout.testkit.internal.PostgresBinaries} and
- * {@link dev.fanout.testkit.internal.PostgresProcess}; nothing here knows the public package.
+ * Testkit internals: unpacking and running PostgreSQL, selecting its source, detecting leaks and parsing the wire
+ * protocol. Not public API. The entry points are {@link dev.fanout.testkit.internal.PostgresBinaries} and {@link
+ * dev.fanout.testkit.internal.PostgresProcess}. This package does not depend on the public package.
  */
 @NullMarked
 package dev.fanout.testkit.internal;
