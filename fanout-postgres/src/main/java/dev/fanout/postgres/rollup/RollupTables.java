@@ -57,7 +57,7 @@ final class RollupTables {
         List<Group> groups = List.copyOf(changes.differences().keySet());
         List<Difference> differences = List.copyOf(changes.differences().values());
         try (PreparedStatement write =
-                prepare(tx, "rollup/replace-members", "rollup/add-to-parts", "rollup/demand-members")) {
+                prepare(tx, "rollup/replace-members", "rollup/add-to-parts", "rollup/assert-members")) {
             bind(
                     write,
                     texts(entities, EntityRef::tenant),

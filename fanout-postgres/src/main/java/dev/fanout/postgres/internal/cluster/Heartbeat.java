@@ -40,7 +40,7 @@ final class Heartbeat implements AutoCloseable {
 
     private boolean beat(Connection connection, long node) throws SQLException {
         try (PreparedStatement statement =
-                connection.prepareStatement(storeContext.statements().get("cluster/beat-node"))) {
+                connection.prepareStatement(storeContext.statements().get("cluster/heartbeat-node"))) {
             StoreContext.Backend listener = storeContext.listenerBackend();
             statement.setObject(1, listener == null ? null : listener.pid(), Types.INTEGER);
             statement.setObject(2, listener == null ? null : listener.start(), Types.TIMESTAMP_WITH_TIMEZONE);

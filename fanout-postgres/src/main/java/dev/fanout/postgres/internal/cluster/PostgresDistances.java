@@ -45,7 +45,7 @@ public final class PostgresDistances implements Distances {
 
     private Reading read(Connection connection) throws SQLException {
         try (PreparedStatement statement =
-                        connection.prepareStatement(statements.chain("jdbc/plan-by-index", "cluster/read-distances"));
+                        connection.prepareStatement(statements.chain("jdbc/plan-by-index", "cluster/read-lag"));
                 ResultSet row = MultiResults.of(statement).skip(1).rows()) {
             List<Lane> lanes = new ArrayList<>();
             List<Place> places = new ArrayList<>();

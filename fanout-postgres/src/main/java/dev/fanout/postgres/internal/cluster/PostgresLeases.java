@@ -24,7 +24,7 @@ import java.util.Set;
  *
  * <p>A lease is <i>free</i> or <i>owned</i>, and each takeover increments its token. A takeover is a compare-and-set on
  * the token that the node saw when it declared the owner dead, so only one of two contenders succeeds. Every commit of
- * an owner includes the fence ({@code demand-lease.sql}, {@code advance-many.sql}), which locks the row FOR SHARE until
+ * an owner includes the fence ({@code assert-lease.sql}, {@code advance-many.sql}), which locks the row FOR SHARE until
  * the transaction ends, provided that it still has the owner's token. If the fence comes first, the takeover waits for
  * that commit and sees its rows. If the takeover comes first, the fence finds a different token and the stale owner
  * commits nothing.

@@ -81,8 +81,8 @@ final class AdvanceCall {
         addIf(!parked.isEmpty(), "cursor/park-events", names);
         addIf(!forwarded.isEmpty(), "cursor/forward", names);
         addIf(!forwarded.isEmpty(), "cursor/wake-relay", names);
-        addIf(!freed.isEmpty(), "cursor/free-events", names);
-        addIf(!unblocked.isEmpty(), "cursor/free-entities", names);
+        addIf(!freed.isEmpty(), "cursor/remove-parked-events", names);
+        addIf(!unblocked.isEmpty(), "cursor/unpark-entities", names);
         names.addAll(enqueued.names());
         return names;
     }

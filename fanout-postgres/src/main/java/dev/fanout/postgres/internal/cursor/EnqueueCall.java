@@ -36,9 +36,12 @@ public final class EnqueueCall {
     EnqueueCall(Advance checkpoint) {
         this.checkpoint = checkpoint;
         Enqueued enqueued = checkpoint.enqueued();
-        add("cursor/lock-lines", instances(enqueued), (parameters, all) -> parameters.add(longs(all, one -> one)));
+        add(
+                "cursor/lock-queue-instances",
+                instances(enqueued),
+                (parameters, all) -> parameters.add(longs(all, one -> one)));
         add("cursor/enqueue", enqueued.items(), this::bindItems);
-        add("cursor/fall-behind", enqueued.behind(), this::bindBehind);
+        add("cursor/record-lagging-instances", enqueued.behind(), this::bindBehind);
         add("cursor/join-cursor", enqueued.joined(), this::bindJoined);
         add("cursor/block-entities", enqueued.blocks().blocks(), this::bindBlocks);
         add("cursor/add-undecided", enqueued.blocks().undecided(), this::bindItems);

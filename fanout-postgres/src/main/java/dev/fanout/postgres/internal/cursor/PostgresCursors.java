@@ -134,7 +134,7 @@ public final class PostgresCursors implements Cursors<Connection> {
     public Earlier earlier(Attachment attachment, int partition, Collection<Long> entities) {
         long[] numbers = entities.stream().mapToLong(Long::longValue).toArray();
         return sessions.autocommit("reading gates of earlier attachments", connection -> {
-            String sql = statements.chain("jdbc/plan-by-index", "cursor/read-earlier");
+            String sql = statements.chain("jdbc/plan-by-index", "cursor/read-predecessor-gates");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(numbers).add(attachment.no()).add(partition);
                 try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
@@ -161,7 +161,8 @@ public final class PostgresCursors implements Cursors<Connection> {
     public void delivered(Attachment attachment, Map<Long, Long> versions) {
         List<Long> entities = List.copyOf(versions.keySet());
         sessions.autocommit("recording delivered versions", connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/note-delivered"))) {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.get("cursor/record-late-deliveries"))) {
                 Parameters.of(statement)
                         .add(attachment.no())
                         .add(entities.stream().mapToLong(Long::longValue).toArray())

@@ -113,7 +113,8 @@ public final class PostgresParked implements Parked {
 
     private long storeRequest(Connection connection, Attachment attachment, @Nullable EntityRef entity, Wish wish)
             throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/ask-parked"))) {
+        try (PreparedStatement statement =
+                connection.prepareStatement(statements.get("cursor/request-parked-action"))) {
             Parameters.of(statement)
                     .add(entity == null ? null : entity.tenant())
                     .add(entity == null ? null : entity.type())
@@ -126,7 +127,8 @@ public final class PostgresParked implements Parked {
     }
 
     private void notifyOwners(Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/notify-asked"))) {
+        try (PreparedStatement statement =
+                connection.prepareStatement(statements.get("cursor/notify-parked-request"))) {
             Parameters.of(statement).add(storeContext.channelNames(connection).requests());
             statement.execute();
         }

@@ -12,7 +12,7 @@ import java.sql.SQLException;
  *
  * <p>The statements are concatenated. In autocommit mode the driver sends a single Sync after the last one, so the
  * server runs them as one implicit transaction and commits unless one fails. Preconditions are therefore checked by
- * statements that raise an error ({@code demand-lease.sql}, {@code demand-tails.sql}), and this class maps their
+ * statements that raise an error ({@code assert-lease.sql}, {@code assert-tails.sql}), and this class maps their
  * SQLStates to exceptions. An owner that stalls after sending holds no locks.
  *
  * <p>An implicit transaction uses the session's defaults. If these are read-only or not READ COMMITTED, {@code

@@ -119,12 +119,12 @@ public final class PostgresOutbox implements Outbox {
                 transactions.run("publishing", request.lease(), (connection, opening, openingResults) -> {
                     String sql = statements.chain(
                             opening,
-                            "log/demand-tails",
+                            "log/assert-tails",
                             publish,
                             "log/keep-frontier",
-                            "log/demand-timeline",
-                            "log/demand-origin",
-                            "log/demand-lease");
+                            "log/assert-timeline",
+                            "log/assert-origin",
+                            "log/assert-lease");
                     // Readers resume from a tenant sequence number. If a crash reassigned it, they would skip an event.
                     String durably = numbered ? ";\n" + statements.get("jdbc/commit-durably") : "";
                     try (PreparedStatement statement = connection.prepareStatement(sql + durably)) {
@@ -144,7 +144,7 @@ public final class PostgresOutbox implements Outbox {
 
     private void bind(Request request, Frontier scanFrom, PreparedStatement statement) throws SQLException {
         int lane = request.lane();
-        // begin-step, begin-engine, and demand-tails
+        // begin-step, begin-engine, and assert-tails
         bindTails(request.tails(), Parameters.of(statement).add(storeContext.idleTimeout()))
                 // publish
                 .add(lane)
@@ -165,7 +165,7 @@ public final class PostgresOutbox implements Outbox {
                 .add(highs(request.frontier()))
                 .add(request.announce())
                 .add(storeContext.channelNames(statement.getConnection()).published())
-                // demand-lease
+                // assert-lease
                 .add(request.lease().resource())
                 .add(request.lease().node())
                 .add(request.lease().token());
@@ -225,7 +225,7 @@ public final class PostgresOutbox implements Outbox {
     public void keep(Lease lease, int lane, Frontier frontier, Map<StreamPartition, Long> tails) {
         transactions.run("storing a frontier", lease, (connection, opening, openingResults) -> {
             try (PreparedStatement statement = connection.prepareStatement(
-                    statements.chain(opening, "log/demand-tails", "log/store-frontier", "log/demand-lease"))) {
+                    statements.chain(opening, "log/assert-tails", "log/store-frontier", "log/assert-lease"))) {
                 Parameters parameters = Parameters.of(statement).add(storeContext.idleTimeout());
                 bindTails(tails, parameters)
                         .add(lane)

@@ -47,7 +47,7 @@ public final class PostgresRetention implements Retention {
     public Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
         awaitConcurrentAttach(partition, from);
         return transactions.run("removing old records", lease, (connection, opening, openingResults) -> {
-            String sql = statements.chain(opening, "log/remove-records", "log/prune-delivered", "log/demand-lease");
+            String sql = statements.chain(opening, "log/remove-records", "log/prune-delivered", "log/assert-lease");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 bind(lease, partition, from, before, limit, statement);
                 return batch(MultiResults.of(statement).skip(openingResults).rows());
@@ -99,7 +99,7 @@ public final class PostgresRetention implements Retention {
                 .add(stream)
                 .add(stream)
                 .add(limit * DELIVERIES_PER_RECORD)
-                // demand-lease
+                // assert-lease
                 .add(lease.resource())
                 .add(lease.node())
                 .add(lease.token());

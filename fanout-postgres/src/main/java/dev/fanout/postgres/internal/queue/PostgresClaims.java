@@ -62,7 +62,7 @@ public final class PostgresClaims implements Claims {
     @Override
     public Optional<Line> line(String queue, String tenant, String id) {
         return sessions.autocommit("finding an instance", connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/find-line"))) {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/find-instance"))) {
                 Parameters.of(statement).add(queue).add(tenant).add(id);
                 return all(statement.executeQuery(), PostgresClaims::line).stream()
                         .findFirst();
@@ -73,7 +73,7 @@ public final class PostgresClaims implements Claims {
     @Override
     public List<Line> lines(String queue, long after, int limit) {
         return sessions.autocommit("finding instances with items", connection -> {
-            String sql = statements.chain("jdbc/plan-by-index", "queue/find-lines");
+            String sql = statements.chain("jdbc/plan-by-index", "queue/find-nonempty-instances");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(after).add(queue).add(limit);
                 return all(MultiResults.of(statement).skip(1).rows(), PostgresClaims::line);
@@ -88,7 +88,7 @@ public final class PostgresClaims implements Claims {
     @Override
     public List<Claim> claimPlain(List<Long> lines, int most, Duration lease) {
         return transactions.run("claiming items", (connection, opening, answers) -> {
-            String sql = statements.chain(opening, "queue/claim-lines", "queue/read-data-stamp");
+            String sql = statements.chain(opening, "queue/claim-in-bulk", "queue/read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(storeContext.idleTimeout())
@@ -105,7 +105,7 @@ public final class PostgresClaims implements Claims {
     public List<Claim> claim(List<Long> lines, int most, Duration lease, int attempts) {
         return transactions.run("claiming items", (connection, opening, answers) -> {
             String sql =
-                    statements.chain(opening, "jdbc/commit-durably", "queue/claim-odd-lines", "queue/read-data-stamp");
+                    statements.chain(opening, "jdbc/commit-durably", "queue/claim-singly", "queue/read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(storeContext.idleTimeout())

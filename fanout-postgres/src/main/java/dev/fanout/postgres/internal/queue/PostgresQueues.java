@@ -120,7 +120,8 @@ public final class PostgresQueues implements Queues {
      * Notifies the partition owners. On an idle stream they would not otherwise notice instances that must catch up.
      */
     private void notifyOwners(Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/notify-asked"))) {
+        try (PreparedStatement statement =
+                connection.prepareStatement(statements.get("cursor/notify-parked-request"))) {
             Parameters.of(statement).add(storeContext.channelNames(connection).requests());
             statement.execute();
         }
@@ -231,7 +232,7 @@ public final class PostgresQueues implements Queues {
     @Override
     public List<Behind> behind(Attachment attachment, int partition) {
         return sessions.autocommit("reading instances that are behind", connection -> {
-            String sql = statements.chain("jdbc/plan-by-index", "queue/read-behind");
+            String sql = statements.chain("jdbc/plan-by-index", "queue/read-lagging-instances");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(attachment.no()).add(partition);
                 return MultiResults.of(statement).skip(1).all(PostgresQueues::behind);

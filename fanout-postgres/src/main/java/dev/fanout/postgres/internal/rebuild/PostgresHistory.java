@@ -145,7 +145,7 @@ public final class PostgresHistory implements History {
     private boolean transition(Lease lease, Rebuilding rebuild, State from, State to) {
         String channel = storeContext.channelNames().released();
         return transactions.run("rebuilding " + rebuild.child(), lease, (connection, opening, openingResults) -> {
-            String sql = statements.chain(opening, "rebuild/turn-rebuild", "log/demand-lease");
+            String sql = statements.chain(opening, "rebuild/transition-rebuild", "log/assert-lease");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(storeContext.idleTimeout())
@@ -164,7 +164,7 @@ public final class PostgresHistory implements History {
     @Override
     public void blame(Lease lease, Rebuilding rebuild, String cause) {
         transactions.run("rebuilding " + rebuild.child(), lease, (connection, opening, openingResults) -> {
-            String sql = statements.chain(opening, "rebuild/blame-rebuild", "log/demand-lease");
+            String sql = statements.chain(opening, "rebuild/store-rebuild-failure", "log/assert-lease");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(storeContext.idleTimeout())
@@ -181,7 +181,8 @@ public final class PostgresHistory implements History {
     @Override
     public Place place(Rebuilding rebuild, int partition) {
         return sessions.autocommit("reading a rebuild's progress", connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/read-place"))) {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.get("rebuild/read-backfill-checkpoint"))) {
                 Parameters.of(statement).add(rebuild.no()).add(partition);
                 try (ResultSet row = statement.executeQuery()) {
                     return row.next()
@@ -205,10 +206,11 @@ public final class PostgresHistory implements History {
                     ? statements.chain(
                             opening,
                             "jdbc/commit-durably",
-                            "rebuild/demand-cursor",
-                            "rebuild/move-place",
-                            "log/demand-lease")
-                    : statements.chain(opening, "rebuild/demand-cursor", "rebuild/move-place", "log/demand-lease");
+                            "rebuild/assert-cursor",
+                            "rebuild/store-backfill-checkpoint",
+                            "log/assert-lease")
+                    : statements.chain(
+                            opening, "rebuild/assert-cursor", "rebuild/store-backfill-checkpoint", "log/assert-lease");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(storeContext.idleTimeout())

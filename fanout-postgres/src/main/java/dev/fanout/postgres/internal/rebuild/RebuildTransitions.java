@@ -72,10 +72,10 @@ final class RebuildTransitions {
             checkUpstream(connection, order.child());
             boolean beside = order.form() != Form.IN_PLACE;
             if (!beside) {
-                update(connection, "rebuild/forget-failures", order.child());
+                update(connection, "rebuild/delete-failures", order.child());
             }
             BackfillTarget target =
-                    createTarget(connection, beside ? "rebuild/attach-copy" : "rebuild/renew-attachment", order);
+                    createTarget(connection, beside ? "rebuild/attach-generation" : "rebuild/renew-attachment", order);
             if (beside) {
                 attachStatements.checkChildLimit(connection, order.child());
             }
@@ -131,7 +131,7 @@ final class RebuildTransitions {
      * new.
      */
     private void linkPredecessor(Connection connection, LockedChild child, int next) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/follow-attachment"))) {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/record-predecessors"))) {
             Parameters.of(statement)
                     .add(child.attachment())
                     .add(child.attachment())
@@ -169,7 +169,7 @@ final class RebuildTransitions {
 
     /** Deletes the child's previous rebuild, and returns the highest generation that its store has had. */
     private int deletePreviousRebuild(Connection connection, String child) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/forget-rebuild"))) {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/delete-rebuild"))) {
             Parameters.of(statement).add(child);
             try (ResultSet row = statement.executeQuery()) {
                 return row.next() ? row.getInt(1) : 0;
@@ -259,10 +259,10 @@ final class RebuildTransitions {
                             linkPredecessor(connection, serving, rebuild.attachment());
                         }
                         update(connection, "rebuild/keep-settings", rebuild.no());
-                        update(connection, "rebuild/leave-copy", rebuild.no());
-                        update(connection, "topology/remove-copy", rebuild.child());
+                        update(connection, "rebuild/retire-generation", rebuild.no());
+                        update(connection, "topology/remove-generation", rebuild.child());
                         try (PreparedStatement serve =
-                                connection.prepareStatement(statements.get("rebuild/serve-copy"))) {
+                                connection.prepareStatement(statements.get("rebuild/promote-generation"))) {
                             Parameters.of(serve).add(rebuild.child()).add(rebuild.no());
                             serve.executeUpdate();
                         }
@@ -296,7 +296,7 @@ final class RebuildTransitions {
                             throw new AbortTransition();
                         }
                         update(connection, "topology/raise-tokens", copy);
-                        update(connection, "topology/remove-copy", copy);
+                        update(connection, "topology/remove-generation", copy);
                         checkLease(connection, lease);
                         update(connection, "topology/notify-released", channel);
                         return true;
@@ -326,7 +326,7 @@ final class RebuildTransitions {
 
     /** Returns the new generation's lag, or {@code Long.MAX_VALUE} if a partition is still backfilling. */
     private long lag(Connection connection, Rebuilding rebuild) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/copy-lag"))) {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/read-generation-lag"))) {
             Parameters.of(statement).add(rebuild.no());
             try (ResultSet row = statement.executeQuery()) {
                 row.next();
@@ -337,7 +337,7 @@ final class RebuildTransitions {
     }
 
     private void checkLease(Connection connection, Lease lease) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("log/demand-lease"))) {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("log/assert-lease"))) {
             Parameters.of(statement).add(lease.resource()).add(lease.node()).add(lease.token());
             statement.execute();
         } catch (SQLException e) {

@@ -51,7 +51,7 @@ final class SchemaChecks {
     }
 
     private void checkSequences(Connection connection) throws SQLException {
-        List<String> misconfigured = column(connection, "schema/odd-sequences");
+        List<String> misconfigured = column(connection, "schema/misconfigured-sequences");
         if (!misconfigured.isEmpty()) {
             throw new StartRefusedException("sequences of schema "
                     + storeContext.schema().value()

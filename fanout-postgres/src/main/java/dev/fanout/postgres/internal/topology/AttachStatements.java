@@ -77,7 +77,8 @@ public final class AttachStatements {
     }
 
     private OptionalInt deleteDetached(Connection connection, String child) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/forget-detached"))) {
+        try (PreparedStatement statement =
+                connection.prepareStatement(statements.get("topology/delete-detached-child"))) {
             Parameters.of(statement).add(child);
             try (ResultSet row = statement.executeQuery()) {
                 return row.next() ? OptionalInt.of(row.getInt(1)) : OptionalInt.empty();
@@ -163,7 +164,7 @@ public final class AttachStatements {
                 String copy = row.getString(1);
                 if (copy != null) {
                     update(connection, "topology/raise-tokens", copy);
-                    update(connection, "topology/remove-copy", copy);
+                    update(connection, "topology/remove-generation", copy);
                 }
                 return true;
             }

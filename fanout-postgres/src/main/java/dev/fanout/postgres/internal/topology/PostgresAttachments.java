@@ -34,7 +34,7 @@ public final class PostgresAttachments implements Attachments {
             "topology/sweep-gates",
             "topology/sweep-parked-events",
             "topology/sweep-parked-entities",
-            "topology/sweep-behind");
+            "topology/sweep-lagging-instances");
 
     /** The statements that delete a stream's data, in dependency order. */
     private static final List<String> REMOVALS = List.of(
@@ -78,7 +78,7 @@ public final class PostgresAttachments implements Attachments {
     @Override
     public List<Holding> holdings(Attachment attachment, long after, int limit) {
         return sessions.autocommit("listing a child's applied versions", connection -> {
-            String sql = statements.chain("jdbc/plan-by-index", "topology/list-holdings");
+            String sql = statements.chain("jdbc/plan-by-index", "topology/list-applied-versions");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(attachment.no()).add(after).add(limit);
                 try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
@@ -129,7 +129,7 @@ public final class PostgresAttachments implements Attachments {
             boolean begun = beginIncarnation(connection, cause, certain);
             if (begun) {
                 sequenceRepair.checkAllSequences(connection);
-                update(connection, "topology/doubt-children");
+                update(connection, "topology/mark-children-for-rebuild");
                 update(connection, "topology/raise-all-tokens");
                 update(connection, "topology/pull-cursors-back");
             }
@@ -240,7 +240,7 @@ public final class PostgresAttachments implements Attachments {
     }
 
     private void deleteStreamRow(Connection connection, int stream) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/forget-stream"))) {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/delete-stream"))) {
             Parameters.of(statement).add(stream).add(stream).add(stream);
             statement.executeUpdate();
         }

@@ -2,7 +2,7 @@
 -- MUST NOT clear a newer request than the executed one: the operator may have fixed the cause in between.
 -- Parameters: 1 attachment · 2 partition · 3 entity numbers (bigint[]) · 4 versions (bigint[]) · 5 causes (text[]) · 6 attempts (integer[])
 --   · 7 the executed requests, by their number (integer[]; 0 for none)
--- Writes: parked_entity (upsert by primary key) · Locks: those rows, in the order of their entities as in ask-parked.sql: no deadlock
+-- Writes: parked_entity (upsert by primary key) · Locks: those rows, in the order of their entities as in request-parked-action.sql: no deadlock
 insert into ${schema}.parked_entity as b (attachment, partition, entity_no, version, cause, attempts, asks)
 select ?, ?, n.entity_no, n.version, n.cause, n.attempts, n.answered
   from unnest(?::bigint[], ?::bigint[], ?::text[], ?::integer[], ?::integer[]) n (entity_no, version, cause, attempts, answered)

@@ -1,4 +1,4 @@
--- Applies to a new generation the child's settings that changed during the backfill. MUST precede remove-copy.sql, which deletes
+-- Applies to a new generation the child's settings that changed during the backfill. MUST precede remove-generation.sql, which deletes
 -- the child's row.
 -- Parameters: 1 rebuild
 -- Reads: rebuild, attachment · Writes: attachment by primary key · Locks: that row

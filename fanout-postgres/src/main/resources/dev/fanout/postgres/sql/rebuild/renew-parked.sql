@@ -1,6 +1,6 @@
 -- Clears the replay flag of a new generation's parked events that the child had parked as first deliveries, because their side
 -- effects have not run. Events that were replays for the child remain replays.
--- MUST run after both have stopped, and before remove-copy.sql in the same transaction.
+-- MUST run after both have stopped, and before remove-generation.sql in the same transaction.
 -- Parameters: 1 rebuild
 -- Reads: rebuild, attachment; parked_event of both · Writes: parked_event · Locks: those rows · Index: parked_event_pkey
 update ${schema}.parked_event p

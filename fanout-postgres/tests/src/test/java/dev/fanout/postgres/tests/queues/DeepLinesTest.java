@@ -32,7 +32,8 @@ class DeepLinesTest {
     void a_search_that_goes_on_reads_nothing_of_the_lines_before(TestDatabase database) throws Exception {
         fill(database);
         database.execute("vacuum analyze");
-        String search = new Statements(new SchemaName("fanout")).chain("jdbc/plan-by-index", "queue/find-lines");
+        String search =
+                new Statements(new SchemaName("fanout")).chain("jdbc/plan-by-index", "queue/find-nonempty-instances");
         try (Connection connection = database.connect();
                 PreparedStatement page = connection.prepareStatement(search)) {
             connection.setAutoCommit(false);

@@ -70,7 +70,7 @@ class QueueKilledTest {
             statement.execute("select from fanout.queue_instance where id = 'one' for update");
             await().atMost(LIMIT)
                     .until(() -> database.number("select count(*) from pg_stat_activity where wait_event_type = 'Lock'"
-                                    + " and query like '%fanout lock-lines%'")
+                                    + " and query like '%fanout lock-queue-instances%'")
                             > 0);
             engine.kill();
             holder.rollback();

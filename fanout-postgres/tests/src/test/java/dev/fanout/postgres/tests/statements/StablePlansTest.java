@@ -158,7 +158,7 @@ class StablePlansTest {
                 "queue/read-depths",
                 "queue/count-depths",
                 "cursor/count-parked",
-                "topology/list-holdings",
+                "topology/list-applied-versions",
                 "cursor/list-parked",
                 "cursor/add-undecided",
                 "cursor/block-entities")) {

@@ -188,8 +188,8 @@ class StatementFilesTest {
 
         return Stream.of(
                         "cursor/enqueue",
-                        "queue/claim-lines",
-                        "queue/claim-odd-lines",
+                        "queue/claim-in-bulk",
+                        "queue/claim-singly",
                         "queue/read-events",
                         "queue/acknowledge-items")
                 .map(name -> dynamicTest(

@@ -1,4 +1,4 @@
--- Renames a new generation's attachment to the child's name. MUST follow remove-copy.sql, which deletes the old one, in the same
+-- Renames a new generation's attachment to the child's name. MUST follow remove-generation.sql, which deletes the old one, in the same
 -- transaction.
 -- Parameters: 1 child · 2 rebuild
 -- Reads: rebuild, incarnation · Writes: attachment · Locks: that row

@@ -1,6 +1,6 @@
 -- Claims items from instances in any state, one instance at a time, up to the limit. See claim_each in V3.
 -- Parameters: 1 instances (bigint[]) · 2 item limit · 3 lease (microseconds) · 4 failure limit
--- Returns the columns of claim-lines.sql. The commit is durable (commit-durably.sql), so item numbers cannot be reused and the
+-- Returns the columns of claim-in-bulk.sql. The commit is durable (commit-durably.sql), so item numbers cannot be reused and the
 --   last column imposes no time bound.
 -- Reads, writes, locks: as claim_line, for each instance needed. A few probes first rule out instances that are empty or at their
 --   in-flight limit with unexpired leases, because claim_line costs as many statements for those as for a full one.

@@ -1,4 +1,4 @@
--- Stores a partition's backfill checkpoint and deletes the previous one. MUST be followed by demand-lease.sql.
+-- Stores a partition's backfill checkpoint and deletes the previous one. MUST be followed by assert-lease.sql.
 -- Parameters: 1 partition · 2 step · 3 entity · 4 version · 5 examined · 6 applied · 7 finished? · 8 rebuild · 9 rebuild · 10
 --   partition · 11 step
 -- Reads: rebuild by primary key · Writes: rebuild_place · Locks: the new row and those before it

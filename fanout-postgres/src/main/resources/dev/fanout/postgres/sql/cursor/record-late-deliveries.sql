@@ -1,4 +1,4 @@
--- Records versions that were delivered under an ended attachment whose gates read-earlier.sql still reads. The owner
+-- Records versions that were delivered under an ended attachment whose gates read-predecessor-gates.sql still reads. The owner
 -- learned of the end only when it wrote its checkpoint. Needs no fencing, because it records a fact and moves no
 -- cursor.
 -- Parameters: 1 attachment · 2 entity numbers (bigint[]) · 3 versions (bigint[]) · 4 attachment

@@ -4,7 +4,7 @@
 -- Returns instance, item, 1 (the attempt), entity, version and the newest item's enqueue time (microseconds), in instance order.
 -- Reads: queue_flight by its last entry, queue_instance and queue_held by one probe, queue_item from the floor on, no more than is claimed
 -- Writes: queue_flight, one row per instance · Locks: the replaced row; skips instances that another consumer is claiming
--- claim-odd-lines.sql handles instances in any other state.
+-- claim-singly.sql handles instances in any other state.
 -- MUST read the step first and lock the row by it: a replaced row no longer exists, so a claim that saw stale state takes
 -- nothing. Everything else may come from the statement's snapshot: an item acknowledged since then only makes this claim skip the
 -- instance.
