@@ -23,8 +23,7 @@ enum BrokenEngine {
     CURSOR_PASSES_PENDING(
             "the cursor passes a record that is not settled",
             "dev.fanout.internal.delivery.SlabPlan",
-            " && dispositions[settled] != Disposition.PENDING
-&& dispositions[i] != Disposition.PENDING",
+            " && dispositions[settled] != Disposition.PENDING",
             ""),
 
     GATE_OFF_BY_ONE(
