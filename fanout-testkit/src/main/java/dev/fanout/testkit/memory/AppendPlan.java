@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What a batch is going to write. It decides about every append of the batch before any of them is written, so that a
- * refusal leaves the transaction as it was. It locks each entity before it decides about it: what is read here is the newest.
+ * Plans the writes of an append batch. Validates every append before writing any, so that a rejection leaves the
+ * transaction unchanged. Locks each entity before validating it, so that it reads the latest version.
  */
 final class AppendPlan {
 
@@ -42,15 +42,16 @@ final class AppendPlan {
     }
 
     /**
-     * Whether only the row that it sees is searched for, as by an UPDATE with the expected version in its WHERE: where that
-     * does not meet it, nothing is waited for. A key is looked for under the lock, if there is a row to lock.
+     * Returns whether the version is checked before locking, like an UPDATE with the expected version in its WHERE
+     * clause, which does not wait if the visible row does not match. An idempotency key is checked under the lock if
+     * the row exists.
      */
     private boolean refusesBeforeItWaits(EntityAppend append) {
         boolean expects = append.expecting().orElse(0) > 0;
         return expects && (append.key().isEmpty() || row(append.entity()).isEmpty());
     }
 
-    /** Hands the writes to the transaction, and draws the outbox ids: after the locks, in version order per entity. */
+    /** Adds the writes to the transaction and allocates outbox ids, after locking and in version order per entity. */
     void write() {
         transaction.entities.addAll(planned);
         planned.events.forEach(event -> transaction.database.outbox.draw(transaction.outbox, event));
@@ -107,7 +108,9 @@ final class AppendPlan {
         return new EntityTable.Row(no, version, source, state(append, before, deleted), deleted);
     }
 
-    /** A tombstone clears the state that was before it; an entity whose newest event is one has none at all. */
+    /**
+     * Computes the new state. A tombstone clears earlier state; an entity whose latest event is a tombstone has none.
+     */
     private static Optional<String> state(EntityAppend append, Optional<EntityTable.Row> before, boolean deleted) {
         if (deleted) {
             return Optional.empty();
@@ -126,7 +129,7 @@ final class AppendPlan {
         return row.map(EntityTable.Row::version).orElse(0L);
     }
 
-    /** What a later append with the same key is answered. */
+    /** Builds the result returned to a later append with the same idempotency key. */
     private static Result.Repeated repeat(List<EventRow> events) {
         Set<Integer> streams =
                 events.get(0).facts().routes().stream().map(Route::stream).collect(Collectors.toSet());

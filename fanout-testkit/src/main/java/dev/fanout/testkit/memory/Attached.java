@@ -4,7 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.spi.Layout.Attachment;
 import java.time.Duration;
 
-/** Attachments that differ in one thing from another. */
+/** Creates modified copies of attachments. */
 final class Attached {
 
     private Attached() {}

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Entities that are blocked for instances of queues, with their undecided events. */
+/** Stores the entities blocked for queue instances, with their undecided events. */
 final class BlockTable {
 
     private final Map<Key, Row> blocks =
@@ -72,7 +72,7 @@ final class BlockTable {
         journal.removeIf(blocks, key -> instances.contains(key.instance()));
     }
 
-    /** Returns how many events were discarded. */
+    /** Unparks an entity and returns the number of discarded events. */
     long unpark(Row row, boolean discard) {
         Block was = row.block();
         put(

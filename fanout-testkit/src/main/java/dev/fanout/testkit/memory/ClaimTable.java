@@ -23,19 +23,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What is in flight of the lines of a queue's instances, and what of them is held: the protocol of docs/queues.md without
- * its floors, which only spare PostgreSQL its dead rows.
+ * Tracks the in-flight and held items of instance queues. Implements the protocol of docs/queues.md without its floors,
+ * which only let PostgreSQL skip dead rows.
  */
 final class ClaimTable {
 
     private static final String OVER = "its lease was over";
 
-    /** An odd number with no pattern in its bits. */
+    /** An odd multiplier with well-mixed bits. */
     private static final long SCATTER = 0x9E3779B97F4A7C15L;
 
     private final NavigableMap<Key, Instant> flights = new TreeMap<>();
     private final NavigableMap<Key, Held> held = new TreeMap<>();
-    /** Of each line the last item that was in flight when something was handed out. */
+    /** Per instance queue, the last item in flight at the time of a claim. */
     private final Map<Long, Long> last = new HashMap<>();
 
     private final Journal journal;
@@ -60,13 +60,13 @@ final class ClaimTable {
             return line == other.line ? Long.compare(no, other.no) : Long.compare(line, other.line);
         }
 
-        /** The rows of one line, by number. */
+        /** Returns the rows of an instance queue, by item number. */
         static <V> SortedMap<Key, V> of(long line, NavigableMap<Key, V> rows) {
             return rows.subMap(new Key(line, 0), new Key(line + 1, 0));
         }
     }
 
-    /** An item that has left its line and is not done. */
+    /** An unacknowledged item that was moved out of its instance queue. */
     record Held(Waiting item, State state, Instant due, int attempts, int failures, String cause, Instant since) {
 
         private Held to(State other, Instant when) {
@@ -87,7 +87,10 @@ final class ClaimTable {
         }
     }
 
-    /** Whether nothing of a line is in flight, was left behind that, or is held, and it has an order. */
+    /**
+     * Returns whether a queue can be claimed in bulk: it is FIFO, no item remains up to the last one claimed, and all
+     * held items are dead.
+     */
     boolean isPlain(long line) {
         return queues.instance(line)
                         .filter(row -> row.spec().policy() == Policy.FIFO)
@@ -151,7 +154,7 @@ final class ClaimTable {
                 .toList();
     }
 
-    /** Whether an earlier event of its entity is not done, or any is in somebody's hands. */
+    /** Returns whether the entity has an earlier unsettled event or any event in flight. */
     private boolean isBlocked(Held one) {
         long line = one.item().instance();
         long entity = one.item().entityNo();
@@ -194,7 +197,7 @@ final class ClaimTable {
         return entities;
     }
 
-    /** What of a line is not in flight, as its policy orders it. */
+    /** Returns the items of an instance queue that are not in flight, in policy order. */
     private Stream<Waiting> waiting(long line, Policy policy) {
         NavigableMap<Long, Waiting> items = queues.items(line);
         Stream<Waiting> inOrder = switch (policy) {
@@ -212,18 +215,18 @@ final class ClaimTable {
                 .toList();
     }
 
-    /** Removes what is held of instances that were removed. */
+    /** Deletes the held items of removed instances. */
     long sweep() {
         return journal.removeIf(held, key -> queues.instance(key.line()).isEmpty());
     }
 
-    /** Removes what is held of lines whose stream is deleted. */
+    /** Deletes the held items of instance queues whose stream was deleted. */
     long remove(Set<Long> lines, int limit) {
         journal.removeIf(flights, key -> lines.contains(key.line()));
         return journal.removeIf(held, key -> lines.contains(key.line()), limit);
     }
 
-    /** What is not done of any line, or dead. */
+    /** Returns the unacknowledged items of all instance queues, including dead ones. */
     Stream<Waiting> unsettled() {
         return Stream.concat(
                 queues.instances().flatMap(row -> queues.items(row.no()).values().stream()),
@@ -243,7 +246,7 @@ final class ClaimTable {
         return queues.take(line, no);
     }
 
-    /** Lets the next event of an entity come, where what it waited behind is settled. */
+    /** Makes an entity's next event claimable after its predecessor is settled. */
     private void follow(long line, long entity, Instant now) {
         of(line).filter(one -> one.isOf(entity))
                 .findFirst()
@@ -251,7 +254,7 @@ final class ClaimTable {
                 .ifPresent(one -> put(one.to(State.WAITING, now)));
     }
 
-    /** Removes an item that is done; false if it is not the caller's any more. */
+    /** Deletes a completed item. Returns false if the caller has lost the claim. */
     boolean acknowledge(Claim claim, Instant now) {
         if (claim.attempt() == 1 && take(claim).isPresent()) {
             return true;
@@ -264,7 +267,7 @@ final class ClaimTable {
         return owned;
     }
 
-    /** Says what becomes of an item; false if it is not the caller's any more. */
+    /** Applies {@code how} to a claimed item. Returns false if the caller has lost the claim. */
     boolean hold(Claim claim, Holding how, Instant now) {
         Optional<Held> owned = claim.attempt() == 1
                 ? take(claim)
@@ -286,18 +289,21 @@ final class ClaimTable {
                 .filter(one -> isOf(claim, one.item()));
     }
 
-    /** Takes a claimed item out of its line, if it is still there. */
+    /** Removes a claimed item from its instance queue, if present. */
     private Optional<Waiting> take(Claim claim) {
         Waiting item = queues.items(claim.line()).get(claim.no());
         return item != null && isOf(claim, item) ? take(claim.line(), claim.no()) : Optional.empty();
     }
 
-    /** A crash may lose a fan-out that had been claimed from already, and then its numbers come again with other events. */
+    /**
+     * Checks that a claim refers to this item. A crash can lose items that were already claimed, and their numbers are
+     * then reused for other events.
+     */
     private static boolean isOf(Claim claim, Waiting item) {
         return claim.entityNo() == item.entityNo() && claim.version() == item.version();
     }
 
-    /** What is not done, in the line or held. */
+    /** Returns the queued and held items of an instance, excluding dead ones. */
     List<Waiting> unsettled(long line) {
         return Stream.concat(
                         queues.items(line).values().stream(),

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-/** What becomes of a commit, and of the answer to it. */
+/** The outcome of a commit, and whether the caller receives the response. */
 public enum CommitFate {
-    /** It commits, and the caller is told so. */
+    /** The commit succeeds and the caller receives the response. */
     ANSWERED,
-    /** It commits, but the connection is lost before the caller is told. */
+    /** The commit succeeds, but the connection is lost before the response arrives. */
     COMMITTED,
-    /** The connection is lost before the commit arrives: it is rolled back. The caller can't tell it from the other. */
+    /**
+     * The connection is lost before the commit arrives, so the transaction rolls back. The caller cannot distinguish
+     * this from {@link #COMMITTED}.
+     */
     ROLLED_BACK
 }

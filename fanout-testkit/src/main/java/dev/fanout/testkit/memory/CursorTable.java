@@ -17,7 +17,9 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 
-/** Cursors and gates. Only the head of a cursor's ledger is kept; a gate's rows are all kept until they are passed. */
+/**
+ * Stores cursors and gates. Keeps only a cursor's latest checkpoint, and all gate rows until the cursor passes them.
+ */
 final class CursorTable {
 
     private final Map<Place, Cursor> cursors = new HashMap<>();
@@ -58,7 +60,7 @@ final class CursorTable {
         return versions == null || versions.isEmpty() ? OptionalLong.empty() : OptionalLong.of(versions.last());
     }
 
-    /** The highest version applied, by entity, behind one. */
+    /** Returns the highest applied version of each entity numbered above {@code after}. */
     SortedMap<Long, Long> gates(Layout.Attachment attachment, long after) {
         SortedMap<Long, Long> found = new TreeMap<>();
         gates.forEach((gate, versions) -> {
@@ -69,7 +71,7 @@ final class CursorTable {
         return found;
     }
 
-    /** Refuses what rests on another head of the ledger. */
+    /** Rejects a write that is not based on the latest checkpoint. */
     void check(int attachment, int partition, Cursor from) {
         Cursor head = cursor(new Place(attachment, partition));
         if (head.step() != from.step() || head.position() != from.position()) {
@@ -90,7 +92,7 @@ final class CursorTable {
         applied.forEach((entity, version) -> change(attachment, entity, versions -> versions.add(version)));
     }
 
-    /** Removes what belongs to attachments that are over. */
+    /** Deletes the rows of ended attachments. */
     long sweep(IntPredicate over) {
         return journal.removeIf(cursors, place -> over.test(place.attachment()))
                 + journal.removeIf(gates, gate -> over.test(gate.attachment()));

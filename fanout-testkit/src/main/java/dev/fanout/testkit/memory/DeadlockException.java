@@ -3,7 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.FanoutException;
 
-/** Says that transactions wait for each other's locks in a circle, so that this one has to be rolled back. */
+/** Thrown when transactions wait for each other's locks in a cycle. The caller must roll back this transaction. */
 public final class DeadlockException extends FanoutException {
 
     private static final long serialVersionUID = 1L;

@@ -23,7 +23,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Entities, their events, and the idempotency keys of those. */
+/** Stores entities, their events and their idempotency keys. */
 final class EntityTable {
 
     private final Map<EntityRef, Row> rows = new HashMap<>();
@@ -51,7 +51,7 @@ final class EntityTable {
     /** An idempotency key, unique per entity. */
     record Key(EntityRef entity, String key) {}
 
-    /** What one transaction wrote, or one append means to. */
+    /** The uncommitted writes of a transaction, or the planned writes of an append. */
     static final class Writes {
 
         final Map<EntityRef, Row> rows = new HashMap<>();
@@ -73,7 +73,7 @@ final class EntityTable {
         return Optional.ofNullable(keys.get(key));
     }
 
-    /** What has been committed, by version. */
+    /** Returns an entity's committed events in version order. */
     Collection<EventRow> history(EntityRef entity) {
         return Collections.unmodifiableCollection(events(entity).values());
     }
@@ -94,12 +94,12 @@ final class EntityTable {
         return name(no).flatMap(entity -> event(entity, version));
     }
 
-    /** What has been committed of an entity, by its number and by version. */
+    /** Returns the committed events of the entity with this number, in version order. */
     Collection<EventRow> history(long no) {
         return name(no).map(this::history).orElse(List.of());
     }
 
-    /** Events that are old, and not the newest of their entity, in the order of their insertion. */
+    /** Returns old events in insertion order, excluding each entity's latest. */
     Stream<EventRow> old(Instant before) {
         return events.values().stream()
                 .flatMap(versions -> versions.values().stream().filter(event -> event.version() < versions.lastKey()))
@@ -107,7 +107,7 @@ final class EntityTable {
                 .sorted(Comparator.comparingLong(EventRow::seq));
     }
 
-    /** Removes an event, and the key of the append that it is the first of. */
+    /** Deletes an event, and its append's idempotency key if it is that append's first event. */
     void remove(EventRow event) {
         journal.remove(events(event.entity()), event.version());
         journal.removeIf(keys, key -> key.entity().equals(event.entity()) && isOf(event, key));
@@ -118,17 +118,17 @@ final class EntityTable {
         return append != null && append.events().get(0).version() == event.version();
     }
 
-    /** The highest number of an entity. */
+    /** Returns the highest entity number. */
     long last() {
         return names.keySet().stream().mapToLong(Long::longValue).max().orElse(0);
     }
 
-    /** How many events there are. */
+    /** Returns the number of events ever committed. */
     long events() {
         return rows.values().stream().mapToLong(Row::version).sum();
     }
 
-    /** Entities by their numbers. */
+    /** Returns the entities in a number range, in ascending order. */
     List<Numbered> numbered(long from, long to, int limit) {
         return names.entrySet().stream()
                 .filter(entry -> entry.getKey() >= from && entry.getKey() <= to)
@@ -141,7 +141,7 @@ final class EntityTable {
                 .toList();
     }
 
-    /** A sequence: what a transaction drew and did not commit is a gap for ever. */
+    /** Allocates an entity number. As with a sequence, a rollback leaves a permanent gap. */
     long nextNo() {
         return numbers.next();
     }
@@ -159,7 +159,7 @@ final class EntityTable {
         writes.events.forEach(event -> journal.put(events(event.entity()), event.version(), event));
     }
 
-    /** Events of some entities, as {@code History.read} wants them. */
+    /** Reads a page of events for {@code History.read}. */
     Page page(List<Long> entities, long after, int stream, int limit, long bytes, Codec codec) {
         List<EventRow> all = new ArrayList<>();
         for (long no : entities) {

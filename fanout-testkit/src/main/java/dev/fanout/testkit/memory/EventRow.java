@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** One fact as stored; it is never updated. {@code seq} is in the order of insertion. */
+/** An immutable stored event. {@code seq} gives the insertion order. */
 record EventRow(long seq, EntityRef entity, long entityNo, long version, NewEvent facts, Instant occurredAt) {
 
     Event event(Codec codec) {
@@ -37,17 +37,17 @@ record EventRow(long seq, EntityRef entity, long entityNo, long version, NewEven
                 false);
     }
 
-    /** Of each entity the lowest version. */
+    /** Returns the lowest version of each entity. */
     static Map<Long, Long> lowest(Stream<EventRow> events) {
         return events.collect(Collectors.toMap(EventRow::entityNo, EventRow::version, Math::min));
     }
 
-    /** The highest number of events, 0 if there are none. */
+    /** Returns the highest {@code seq}, or 0 if the list is empty. */
     static long last(List<EventRow> events) {
         return events.stream().mapToLong(EventRow::seq).max().orElse(0);
     }
 
-    /** The streams that it was appended to. */
+    /** Returns the streams that the event was appended to. */
     Set<Integer> streams() {
         return facts.routes().stream().map(Appends.Route::stream).collect(Collectors.toSet());
     }

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** The application's own table, for transactional projections and for what else commits together with appends. */
+/** Simulates an application table, for transactional projections and other writes that commit with appends. */
 final class HostTable {
 
     private final Map<String, String> rows = new HashMap<>();
@@ -15,10 +15,10 @@ final class HostTable {
         this.journal = journal;
     }
 
-    /** A row, as something to lock. */
+    /** Identifies a row for locking. */
     record Key(String key) {}
 
-    /** What one transaction wrote. */
+    /** The uncommitted writes of a transaction. */
     static final class Writes {
 
         private final Map<String, String> rows = new HashMap<>();

@@ -9,24 +9,24 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * How to undo what was written: what a transaction of the engine wrote until it commits, and what asynchronous commits wrote
- * until they are flushed. It is PostgreSQL's WAL the other way round: a crash loses a suffix of it.
+ * An undo log. Keeps the writes of an engine transaction until it commits, and those of asynchronous commits until they
+ * are flushed. A crash undoes a suffix of the log, as PostgreSQL loses the unflushed end of its WAL.
  *
- * <p>Every change of a table goes through here. Guarded by the database's monitor.
+ * <p>Every table change goes through this class. Guarded by the database's monitor.
  */
 final class Journal {
 
-    /** How many numbers of a sequence PostgreSQL writes down at a time. */
+    /** The number of sequence values that PostgreSQL logs in advance. */
     static final int AHEAD = 32;
 
-    /** One way back. What a sequence gave out survives a rollback, and not a crash before it was flushed. */
+    /** An undo action. Sequence allocations survive a rollback, but not a crash before they are flushed. */
     private record Undo(boolean ofSequence, Runnable step) {}
 
     private final Deque<List<Undo>> unflushed = new ArrayDeque<>();
     private final List<Sequence> sequences = new ArrayList<>();
     private List<Undo> open = new ArrayList<>();
 
-    /** A sequence whose draws are lost in a crash as PostgreSQL's are. */
+    /** Creates a sequence that behaves like PostgreSQL's in a crash. */
     Sequence sequence(long first, int ahead) {
         Sequence sequence = new Sequence(this, first, ahead);
         sequences.add(sequence);
@@ -43,7 +43,7 @@ final class Journal {
         }
     }
 
-    /** Returns how many rows that were. */
+    /** Removes a row and returns the number of rows removed. */
     <K, V> int remove(Map<K, V> rows, K key) {
         boolean known = rows.containsKey(key);
         V before = rows.remove(key);
@@ -53,12 +53,12 @@ final class Journal {
         return known ? 1 : 0;
     }
 
-    /** Returns how many rows that were. */
+    /** Removes the matching rows and returns their number. */
     <K, V> long removeIf(Map<K, V> rows, Predicate<K> gone) {
         return removeIf(rows, gone, Integer.MAX_VALUE);
     }
 
-    /** The same, for so many at the most. */
+    /** Removes at most {@code limit} matching rows and returns their number. */
     <K, V> long removeIf(Map<K, V> rows, Predicate<K> gone, int limit) {
         List<K> keys = rows.keySet().stream().filter(gone).limit(limit).toList();
         keys.forEach(key -> remove(rows, key));
@@ -96,7 +96,7 @@ final class Journal {
         open = new ArrayList<>();
     }
 
-    /** How many commits a crash could lose. */
+    /** Returns the number of commits that a crash could lose. */
     int unflushed() {
         return unflushed.size();
     }
@@ -106,7 +106,7 @@ final class Journal {
         open = new ArrayList<>();
     }
 
-    /** Undoes what never committed, and the last commits; what is before them is on the disk from now on. */
+    /** Undoes uncommitted writes and the last {@code lost} commits. Earlier commits become durable. */
     void crash(int lost) {
         back(open);
         for (int i = 0; i < lost; i++) {

@@ -25,7 +25,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
-/** Streams and children. Stored settings win: a declaration that differs is refused, and then nothing is stored. */
+/** Stores streams and children. A declaration that conflicts with stored settings is rejected as a whole. */
 final class LayoutTable {
 
     private static final Set<String> INSIDE = Set.of(Kind.TRANSACTIONAL.name(), Kind.STREAM.name(), Kind.QUEUE.name());
@@ -34,7 +34,7 @@ final class LayoutTable {
     private final Map<String, Stored> children = new TreeMap<>();
     private final Map<String, String> filters = new TreeMap<>();
     private final Map<Integer, Boolean> missed = new TreeMap<>();
-    /** In which timeline each incarnation began. */
+    /** The timeline in which each incarnation began. */
     private final NavigableMap<Integer, Integer> timelines = new TreeMap<>(Map.of(0, 1));
 
     private final Journal journal;
@@ -49,7 +49,7 @@ final class LayoutTable {
         this.attachmentNumbers = journal.sequence(1, Journal.AHEAD);
     }
 
-    /** Empty before a store was opened. */
+    /** Returns the layout, or empty until a store has been opened. */
     Optional<Layout> read() {
         return opened ? Optional.of(layout()) : Optional.empty();
     }
@@ -66,7 +66,7 @@ final class LayoutTable {
                         .toList());
     }
 
-    /** Whether a stream is partitioned by tenant, and so numbers the events of each. */
+    /** Returns whether a stream is partitioned by tenant and therefore assigns tenant sequence numbers. */
     boolean isByTenant(int stream) {
         return stream(stream)
                 .filter(known -> known.partitioner() == Partitioner.TENANT)
@@ -89,7 +89,7 @@ final class LayoutTable {
         return streams.values().stream().filter(known -> known.no() == no).findFirst();
     }
 
-    /** Stores what is new, and returns the attachments that are. What it throws rolls all of it back. */
+    /** Stores new streams and children and returns the new attachments. An exception rolls back all changes. */
     List<Attachment> open(Declaration declaration) {
         opened = true;
         declaration.streams().forEach(spec -> open(spec, declaration.settings()));
@@ -141,7 +141,7 @@ final class LayoutTable {
                 + declared + "; declare what is stored");
     }
 
-    /** A child that was detached stays so. */
+    /** Adds a child if it is new. A detached child stays detached. */
     private Optional<Attachment> open(Declaration.Child child) {
         Stored known = children.get(child.name());
         if (known == null) {
@@ -154,7 +154,7 @@ final class LayoutTable {
         return Optional.empty();
     }
 
-    /** Attaches a child that is new or detached; empty if it is attached. */
+    /** Attaches a new or detached child. Returns empty if it is already attached. */
     Optional<Attachment> attach(Declaration.Child child) {
         Stored known = children.get(child.name());
         if (known != null && known.state() != State.DETACHED) {
@@ -186,14 +186,14 @@ final class LayoutTable {
         return attachment;
     }
 
-    /** Gives an attached child another number and epoch, for what it is to be filled with anew. */
+    /** Gives an attached child a new attachment number and epoch for a backfill. */
     Attachment renew(Attachment child, String epoch) {
         Attachment renewed = Attached.anew(child, attachmentNo(), child.child(), child.generation(), epoch);
         change(child.child(), stored -> new Stored(renewed, stored.state(), true));
         return renewed;
     }
 
-    /** Attaches what fills another copy of a child's store. */
+    /** Adds the attachment that backfills a new generation of a child's store. */
     Attachment addCopy(Attachment child, int generation, String epoch) {
         Stream stream = stream(child.stream()).orElseThrow();
         Limits.checkChildren(stream.name(), 1 + attached(stream));
@@ -207,7 +207,7 @@ final class LayoutTable {
         journal.remove(children, copy.child());
     }
 
-    /** Puts a copy in the place of the child that it was made for. What was changed of that meanwhile is so of the copy, too. */
+    /** Replaces a child's attachment with the new generation, carrying over changes made to the child meanwhile. */
     void replace(Attachment old, Attachment copy) {
         Stored stored = child(copy.child()).orElseThrow();
         Attachment serving = Attached.delayed(
@@ -283,7 +283,7 @@ final class LayoutTable {
         }
     }
 
-    /** Whether the epoch is not over; pausing a child does not end it. */
+    /** Returns whether the attachment's epoch is current. Pausing a child does not end its epoch. */
     boolean attached(Attachment attachment) {
         return children.values().stream()
                 .filter(child -> child.state() != State.DETACHED)
@@ -318,7 +318,7 @@ final class LayoutTable {
         return changed;
     }
 
-    /** Marks a child, and all below the stream that it publishes to. */
+    /** Marks a child, and all children downstream of it, as needing a rebuild. */
     void lost(Attachment attachment) {
         for (Attachment known : layout().attachments()) {
             if (known.no() == attachment.no()) {
@@ -330,7 +330,7 @@ final class LayoutTable {
         }
     }
 
-    /** Whether records were gone before they came to an attachment. */
+    /** Returns whether records were deleted before the attachment received them. */
     boolean hasMissed(int attachment) {
         return missed.containsKey(attachment);
     }
@@ -343,7 +343,7 @@ final class LayoutTable {
         return timelines.lastEntry().getValue() != timeline;
     }
 
-    /** The database's own sign that it goes on from a point in its past. */
+    /** Starts a new timeline, as a restore from an earlier point does. */
     void restore() {
         timeline++;
     }
@@ -357,7 +357,7 @@ final class LayoutTable {
         return true;
     }
 
-    /** What is inside the database was restored with it. */
+    /** Marks children with external stores for rebuild. Stores inside the database were restored with it. */
     private static Stored doubted(Stored stored) {
         boolean foreign = !INSIDE.contains(stored.attachment().kind());
         return new Stored(stored.attachment(), stored.state(), stored.needsRebuild() || foreign);

@@ -22,7 +22,7 @@ final class LeaseTable {
 
     private final Map<Long, Node> nodes = new TreeMap<>();
     private final Map<String, Held> leases = new TreeMap<>();
-    /** The tokens under which an ownership was ended, whose owner may still be at it. */
+    /** The tokens of revoked leases whose previous owners may still be running. */
     private final Map<String, Long> ended = new TreeMap<>();
 
     private final Journal journal;
@@ -43,7 +43,7 @@ final class LeaseTable {
         return change(no, node -> new Node(no, node.name(), node.heartbeat() + 1, node.leaseLength(), node.children()));
     }
 
-    /** Removes a node and frees what it owned. */
+    /** Removes a node and frees its leases. */
     void remove(long no) {
         journal.remove(nodes, no);
         leases().stream()
@@ -69,7 +69,7 @@ final class LeaseTable {
         return List.copyOf(leases.values());
     }
 
-    /** The resources whose owner of before may still be at it. */
+    /** Returns the revoked resources whose previous owners may still be running. */
     Set<String> ended() {
         return leases.values().stream()
                 .filter(held -> held.node().isPresent() && !isOwned(held.resource()))
@@ -82,7 +82,7 @@ final class LeaseTable {
             return Optional.empty();
         }
         journal.put(leases, resource, new Held(resource, OptionalLong.of(node), seen + 1));
-        journal.remove(ended, resource); // after a sweep, tokens begin anew
+        journal.remove(ended, resource); // tokens restart after a sweep
         return Optional.of(new Lease(resource, node, seen + 1));
     }
 
@@ -94,7 +94,10 @@ final class LeaseTable {
         return owned;
     }
 
-    /** Ends whatever ownership there is, also of a resource that was never taken. Who owned it may still be at it, and is not forgotten. */
+    /**
+     * Revokes a lease by incrementing its token, even if it was never taken. Keeps the previous owner on record,
+     * because it may still be running.
+     */
     void raise(String resource) {
         Held known = leases.get(resource);
         long token = token(resource) + 1;
@@ -102,7 +105,7 @@ final class LeaseTable {
         journal.put(ended, resource, token);
     }
 
-    /** Ends the ownership of a resource that another may take at once. */
+    /** Revokes a lease so that another node can take it immediately. */
     void free(String resource) {
         journal.put(leases, resource, new Held(resource, OptionalLong.empty(), token(resource) + 1));
     }
@@ -123,7 +126,7 @@ final class LeaseTable {
         return free.size();
     }
 
-    /** MUST be called in the transaction that it fences: a token that was the highest a moment ago proves nothing. */
+    /** Checks a fencing token. MUST run in the transaction that it fences, because an earlier check can be stale. */
     void fence(Lease lease) {
         if (!isOwned(lease)) {
             throw new FencedException(lease);

@@ -4,7 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.StoreUnavailableException;
 import java.util.function.Supplier;
 
-/** One node's way to the database. Each call is one statement, or one transaction with its commit. */
+/** A node's database connection. Each call is a single statement or a committed transaction. */
 final class Link {
 
     private final MemoryDatabase database;
@@ -30,12 +30,12 @@ final class Link {
         }
     }
 
-    /** Runs a transaction whose commit waits for the disk. */
+    /** Runs a transaction with a synchronous commit. */
     <R> R write(Supplier<R> transaction) {
         return run(true, transaction);
     }
 
-    /** Runs a transaction whose commit does not wait for the disk: a crash may lose it. */
+    /** Runs a transaction with an asynchronous commit, which a crash can lose. */
     <R> R writeBehind(Supplier<R> transaction) {
         return run(false, transaction);
     }

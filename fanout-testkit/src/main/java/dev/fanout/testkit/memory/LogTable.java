@@ -30,7 +30,7 @@ final class LogTable {
         this.tenants = new TenantTable(journal);
     }
 
-    /** One event at its place, with its number among its tenant's, or 0. Only what is parked may be a replay. */
+    /** A published event with its position and tenant sequence (0 if none). Only parked rows can be replays. */
     record Row(long position, Instant committedAt, EventRow event, long tenantSequence, boolean replayed) {
 
         Row(long position, Instant committedAt, EventRow event, long tenantSequence) {
@@ -52,7 +52,7 @@ final class LogTable {
         }
     }
 
-    /** Adds an event behind the last one, at a time that does not fall. */
+    /** Appends an event to a partition. Timestamps never decrease within the partition. */
     Row add(StreamPartition at, EventRow event, Instant now, boolean numbered) {
         NavigableMap<Long, Row> rows = partition(at);
         Instant committedAt =
@@ -65,19 +65,19 @@ final class LogTable {
         return row;
     }
 
-    /** The position behind the last record. */
+    /** Returns the position after the last record. */
     long head(StreamPartition at) {
         NavigableMap<Long, Row> rows = partition(at);
         return rows.isEmpty() ? 0 : rows.lastKey() + 1;
     }
 
-    /** The position of the oldest record that is kept; the head if there is none. */
+    /** Returns the position of the oldest retained record, or the head if there is none. */
     long first(StreamPartition at) {
         NavigableMap<Long, Row> rows = partition(at);
         return rows.isEmpty() ? 0 : rows.firstKey();
     }
 
-    /** The position of the first record that was published after a moment; the head if there is none. */
+    /** Returns the position of the first record published after {@code moment}, or the head if there is none. */
     long due(StreamPartition at, Instant moment) {
         return partition(at).values().stream()
                 .filter(row -> row.committedAt().isAfter(moment))
@@ -86,7 +86,7 @@ final class LogTable {
                 .orElseGet(() -> head(at));
     }
 
-    /** Whether a record is where it was read, as it was published then, or has been removed by age. */
+    /** Returns whether a previously read record is unchanged at its position or was deleted by retention. */
     boolean holds(StreamPartition at, LogRecord record) {
         Row row = partition(at).get(record.position());
         if (row == null) {
@@ -102,7 +102,7 @@ final class LogTable {
                 .map(Row::event);
     }
 
-    /** The heads of streams that are there; records of others wait to be swept. */
+    /** Returns the heads of existing streams, ignoring records that await the sweep. */
     Map<StreamPartition, Long> heads(IntPredicate streams) {
         Map<StreamPartition, Long> heads = new HashMap<>();
         partitions.forEach((at, rows) -> {
@@ -117,7 +117,7 @@ final class LogTable {
         return partition(at).tailMap(position).values();
     }
 
-    /** Which entities have records from a position on. */
+    /** Returns the entities that have records at or after a position. */
     Ahead ahead(StreamPartition at, long position, int limit) {
         List<Row> rows = from(at, position).stream().limit(limit).toList();
         long next = rows.isEmpty() ? position : rows.get(rows.size() - 1).position() + 1;
@@ -129,7 +129,7 @@ final class LogTable {
                 partition(new StreamPartition(stream, partition)).get(position));
     }
 
-    /** The first rows, up to limits; the first one in any case. */
+    /** Returns the leading rows within the count and byte limits, always including the first. */
     static List<Row> upTo(Collection<Row> rows, int limit, long bytes) {
         List<Row> some = new ArrayList<>();
         long left = bytes;
@@ -143,7 +143,7 @@ final class LogTable {
         return some;
     }
 
-    /** Removes the oldest records up to the first that is not old enough, and never the last one. */
+    /** Deletes the oldest records, stopping at the first that is too recent. Always keeps the last record. */
     long removeOld(StreamPartition at, Instant before, int limit) {
         NavigableMap<Long, Row> rows = partition(at);
         long removed = 0;
@@ -156,23 +156,23 @@ final class LogTable {
         return removed;
     }
 
-    /** Removes records of a stream, then what is kept of its tenants. */
+    /** Deletes a stream's records, then its tenant rows. */
     long remove(int stream, int limit) {
         long removed = removeStreams(no -> no == stream, limit);
         return removed > 0 ? removed : tenants.remove(stream, limit);
     }
 
-    /** The events of a tenant, by number. */
+    /** Returns a tenant's events in sequence order. */
     Collection<Row> ofTenant(int stream, String tenant, long after) {
         return tenants.after(stream, tenant, after);
     }
 
-    /** What is kept of all tenants. */
+    /** Returns the retained events of all tenants. */
     Stream<EventRow> ofTenants() {
         return tenants.events();
     }
 
-    /** Removes records of streams. */
+    /** Deletes records of the matching streams. */
     long removeStreams(IntPredicate streams, int limit) {
         long removed = 0;
         for (Map.Entry<StreamPartition, NavigableMap<Long, Row>> entry : partitions.entrySet()) {
@@ -194,7 +194,7 @@ final class LogTable {
                         new Row(row.position(), row.committedAt().minus(by), row.event(), row.tenantSequence())));
     }
 
-    /** Removes records, whatever their age. */
+    /** Deletes a range of records regardless of age. */
     long remove(StreamPartition at, long from, long to) {
         NavigableMap<Long, Row> rows = partition(at);
         return journal.removeIf(rows, position -> position >= from && position < to);

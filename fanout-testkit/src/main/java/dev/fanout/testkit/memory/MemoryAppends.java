@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** The application's side. */
+/** Implements {@link Appends} in memory. */
 final class MemoryAppends implements Appends<MemoryTransaction> {
 
     private final MemoryDatabase database;
@@ -32,7 +32,7 @@ final class MemoryAppends implements Appends<MemoryTransaction> {
             List<Result> results = new ArrayList<>(batch.size());
             batch.forEach(append -> results.add(plan.add(append)));
             plan.write();
-            // MUST come last: a held lane proves "the relay looks" only to a transaction that already has its id
+            // MUST come last: a held lane guarantees a later relay poll only to a transaction that already has its id
             wake(tx, batch, results);
             return results;
         });

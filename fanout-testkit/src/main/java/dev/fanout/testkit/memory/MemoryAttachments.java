@@ -21,7 +21,7 @@ import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Children that come and go. */
+/** Implements {@link Attachments} in memory. */
 final class MemoryAttachments implements Attachments {
 
     private final MemoryDatabase database;
@@ -66,7 +66,7 @@ final class MemoryAttachments implements Attachments {
         });
     }
 
-    /** Gives a new attachment its cursors. */
+    /** Creates the cursors of a new attachment. */
     void begin(Attachment attachment, boolean fromBeginning) {
         database.rebuilds.began(
                 attachment.no(), new History.Beginning(database.clock.instant(), database.entities.last()));
@@ -138,7 +138,7 @@ final class MemoryAttachments implements Attachments {
         });
     }
 
-    /** Cursors beyond the end of their log, with that end. */
+    /** Returns the cursors that are beyond the head of their log, each with that head. */
     private Map<CursorTable.Place, Long> ahead() {
         Map<CursorTable.Place, Long> found = new HashMap<>();
         for (Attachment child : database.layout.layout().attachments()) {
@@ -188,7 +188,7 @@ final class MemoryAttachments implements Attachments {
         return new Deletion.Gone();
     }
 
-    /** Its children are detached by now. */
+    /** Deletes the instance queues of a stream whose children are already detached. */
     private long removeLines(Layout.Stream stream, int limit) {
         Set<String> queues = database.layout.children().stream()
                 .map(Stored::attachment)

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Entities that are blocked for instances of queues, as one node reads them and asks for them. */
+/** Implements {@link Blocks} in memory. */
 record MemoryBlocks(MemoryDatabase database, Link link, Opened opened) implements Blocks {
 
     @Override

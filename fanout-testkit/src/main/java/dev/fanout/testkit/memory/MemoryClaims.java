@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** What consumers do with waiting items, as one node does it. */
+/** Implements {@link Claims} in memory. */
 final class MemoryClaims implements Claims {
 
     private final MemoryDatabase database;
@@ -100,7 +100,7 @@ final class MemoryClaims implements Claims {
         return generation;
     }
 
-    /** Notes the incarnation in which items were read. Called inside the call that reads them. */
+    /** Records the incarnation in which items were read. Runs inside the call that reads them. */
     private <R> R stamped(R items) {
         generation = database.layout.incarnation();
         return items;

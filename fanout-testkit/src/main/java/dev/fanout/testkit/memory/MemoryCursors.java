@@ -18,7 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The children's side. */
+/** Implements {@link Cursors} in memory. */
 final class MemoryCursors implements Cursors<MemoryTransaction> {
 
     private final MemoryDatabase database;
@@ -96,7 +96,7 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
         publish(forwarded);
     }
 
-    /** Draws the ids in the order of the positions, as the transaction that commits at once. */
+    /** Allocates outbox ids for forwarded events in position order, in a transaction that commits immediately. */
     private List<OutboxTable.Row> forwarded(Advance advance) {
         List<Forward> inOrder = advance.forwarded().stream()
                 .sorted(Comparator.comparingLong(Forward::position))
@@ -134,7 +134,10 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
         });
     }
 
-    /** The projection runs without the monitor, in a transaction like any other; step and commit are one under it. */
+    /**
+     * Runs the projection in an ordinary transaction outside the monitor, then checkpoints and commits atomically under
+     * it.
+     */
     @Override
     public boolean advance(String child, Delivery<MemoryTransaction> delivery) throws Exception {
         try (MemoryTransaction tx = link.read(database::begin)) {

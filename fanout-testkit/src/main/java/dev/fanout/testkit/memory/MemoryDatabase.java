@@ -16,20 +16,19 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * A database in memory that several {@link MemoryStore}s share, as nodes share a PostgreSQL.
+ * An in-memory database that several {@link MemoryStore}s share, as nodes share a PostgreSQL server.
  *
- * <p>What it keeps of PostgreSQL is what the protocols rest on: transactions that interleave and see what was committed
- * before each of their statements (READ COMMITTED), row locks that are held to the end of the transaction, transaction
- * ids given with the first write, sequences that do not roll back, snapshots that know the lowest running transaction,
- * and notifications that leave with the commit. What it leaves out: savepoints, and that documents are normalised.
+ * <p>It models the PostgreSQL behaviour that the protocols depend on: interleaved READ COMMITTED transactions, row
+ * locks held until the transaction ends, transaction ids assigned at the first write, sequences that do not roll back,
+ * snapshots that report the oldest running transaction, and notifications sent on commit. It does not model savepoints
+ * or JSON normalisation.
  *
- * <p>Its faults are PostgreSQL's too: it crashes and loses the last commits that did not wait for the disk ({@link #crash}),
- * answers to commits are lost ({@link #commits}), notifications are lost, late or repeated ({@link #notifications}), and
- * its clock is whatever was handed in ({@link SteppingClock}).
+ * <p>Tests can inject faults: crashes that lose the latest asynchronous commits ({@link #crash}), lost commit responses
+ * ({@link #commits}), lost, delayed or duplicated notifications ({@link #notifications}), and clock jumps ({@link
+ * SteppingClock}).
  *
- * <p>A transaction buffers its writes until it commits, and the locks keep others from writing the same rows; so what
- * is in the tables is exactly what is committed. All state is under the monitor of this object: one idea of atomicity
- * instead of many. Safe for use by many threads.
+ * <p>A transaction buffers its writes until it commits, and row locks exclude other writers, so the tables contain only
+ * committed data. This object's monitor guards all state. This class is thread-safe.
  */
 public final class MemoryDatabase {
 
@@ -59,7 +58,7 @@ public final class MemoryDatabase {
     }
 
     /**
-     * Makes an empty database on the system's clock.
+     * Creates an empty database that uses the system clock.
      *
      * @return the database
      */
@@ -68,9 +67,9 @@ public final class MemoryDatabase {
     }
 
     /**
-     * Makes an empty database.
+     * Creates an empty database.
      *
-     * @param clock what it reads for the times of events and records
+     * @param clock the source of event and record timestamps
      * @return the database
      */
     public static MemoryDatabase create(Clock clock) {
@@ -78,16 +77,16 @@ public final class MemoryDatabase {
     }
 
     /**
-     * Makes one node's store on this database, with threads of its own.
+     * Creates a store for a node, with its own threads.
      *
-     * @return the store; closing it ends the threads
+     * @return the store; closing it stops the threads
      */
     public MemoryStore connect() {
         return MemoryStore.withOwnThreads(this);
     }
 
     /**
-     * Makes one node's store on this database, on time and threads of the caller's.
+     * Creates a store for a node that runs on the caller's platform.
      *
      * @param platform time, threads and randomness for the node; closing the store leaves it running
      * @return the store
@@ -97,7 +96,7 @@ public final class MemoryDatabase {
     }
 
     /**
-     * Begins a transaction that waits for locks, as one on PostgreSQL does.
+     * Begins a transaction that blocks on locks, as in PostgreSQL.
      *
      * @return the transaction
      */
@@ -106,8 +105,8 @@ public final class MemoryDatabase {
     }
 
     /**
-     * Begins a transaction that throws {@link WouldBlockException} where another would wait for a lock: for a test
-     * that interleaves several on one thread. It may then try the same append again.
+     * Begins a transaction that throws {@link WouldBlockException} instead of blocking on a lock. Use it to interleave
+     * several transactions on a single thread. The failed append can be retried.
      *
      * @return the transaction
      */
@@ -116,20 +115,20 @@ public final class MemoryDatabase {
     }
 
     /**
-     * Reads a committed row of the host's own ({@link MemoryTransaction#put}).
+     * Reads a committed application row written with {@link MemoryTransaction#put}.
      *
      * @param key the row's key
-     * @return its value, if there is one
+     * @return the value, or empty if the row does not exist
      */
     public synchronized Optional<String> row(String key) {
         return rows.get(key);
     }
 
     /**
-     * Reads what has been committed about an entity.
+     * Reads an entity's committed events.
      *
-     * @param entity which entity
-     * @return its events by version; empty if there is no such entity
+     * @param entity the entity
+     * @return the events in version order; empty if the entity does not exist
      */
     public synchronized List<Event> history(EntityRef entity) {
         return entities.history(entity).stream()
@@ -138,12 +137,12 @@ public final class MemoryDatabase {
     }
 
     /**
-     * Reads what waits for an instance of a queue.
+     * Reads the events queued for a queue instance.
      *
      * @param queue the queue's name
-     * @param tenant whose instance
-     * @param id which one
-     * @return the events in the order in which they were put into its line
+     * @param tenant the instance's tenant
+     * @param id the instance's id
+     * @return the events in enqueue order
      */
     public synchronized List<Event> waiting(String queue, String tenant, String id) {
         return queues.find(queue, tenant, id).stream()
@@ -153,7 +152,7 @@ public final class MemoryDatabase {
                 .toList();
     }
 
-    /** Old events that can go, behind the one that went last, in the order of their insertion. */
+    /** Returns the old events that can be pruned, in insertion order, starting after {@code after}. */
     List<EventRow> unneeded(Instant before, long after, int limit) {
         long oldest = oldestOnItsWay();
         Map<Long, Long> waiting = waiting();
@@ -164,7 +163,7 @@ public final class MemoryDatabase {
                 .toList();
     }
 
-    /** The first event that is on its way, or in a log. */
+    /** Returns the lowest {@code seq} in the outbox or any log. */
     private long oldestOnItsWay() {
         return Stream.concat(outbox.events(), log.events())
                 .mapToLong(EventRow::seq)
@@ -172,7 +171,7 @@ public final class MemoryDatabase {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** Of each entity the lowest version that is parked, waits in the line of a queue's instance, or is kept for its tenant. */
+    /** Returns each entity's lowest version that is parked, queued for an instance or retained for its tenant. */
     private Map<Long, Long> waiting() {
         Map<Long, Long> lowest =
                 EventRow.lowest(Stream.concat(log.ofTenants(), Stream.concat(parked.events(), queues.blocks.events())));
@@ -181,54 +180,55 @@ public final class MemoryDatabase {
     }
 
     /**
-     * Loses all notifications from now on, or stops losing them. Nothing may depend on them but speed.
+     * Starts or stops dropping all notifications. Lost notifications must affect only latency.
      *
-     * @param lose whether notifications are lost
+     * @param lose whether to drop notifications
      */
     public synchronized void loseNotifications(boolean lose) {
         notifications(() -> lose ? List.of() : List.of(Duration.ZERO));
     }
 
     /**
-     * Decides from now on what becomes of notifications. They leave with the commit in any case.
+     * Controls the delivery of subsequent notifications, which are always sent on commit.
      *
-     * @param arrivals asked for each notification and each node that listens: after which times it arrives there. None:
-     *     it is lost; two: it is repeated; a time above zero: it is late, by the clock of the node's platform
+     * @param arrivals supplies the delivery delays for each notification and listening node, measured by the node's
+     *     platform clock. An empty list drops the notification, two entries duplicate it, and a positive duration
+     *     delays it
      */
     public synchronized void notifications(Supplier<List<Duration>> arrivals) {
         wakes.arrivals(arrivals);
     }
 
     /**
-     * Decides from now on what becomes of commits, the application's and the engine's. A commit that is not
-     * {@linkplain CommitFate#ANSWERED answered} throws {@link StoreUnavailableException}.
+     * Controls the outcome of subsequent application and engine commits. Any outcome other than {@link
+     * CommitFate#ANSWERED} makes the commit throw {@link StoreUnavailableException}.
      *
-     * @param becomes asked at each commit that writes anything
+     * @param becomes supplies the outcome of each commit that writes data
      */
     public synchronized void commits(Supplier<CommitFate> becomes) {
         fates = becomes;
     }
 
     /**
-     * Counts the commits that a crash could lose now: those of the engine that did not wait for the disk, since the last one
-     * that did.
+     * Counts the commits that a crash could lose: the engine's asynchronous commits since the last synchronous commit
+     * or flush.
      *
-     * @return how many
+     * @return the number of commits
      */
     public synchronized int unflushed() {
         return journal.unflushed();
     }
 
-    /** Writes to the disk what is committed, as PostgreSQL does by itself now and then. */
+    /** Makes all commits durable, as PostgreSQL does periodically. */
     public synchronized void flush() {
         journal.flush();
     }
 
     /**
-     * Kills the server. Open transactions, held lanes and connections are lost, and the last commits that were not flushed.
-     * Until the {@link #restart()}, calls throw {@link StoreUnavailableException}.
+     * Simulates a server crash, which loses open transactions, held lanes, connections and the latest unflushed
+     * commits. Calls throw {@link StoreUnavailableException} until {@link #restart()}.
      *
-     * @param lost how many of the {@link #unflushed()} commits are lost, from the end
+     * @param lost how many of the {@link #unflushed()} commits to lose, counting from the latest
      */
     public synchronized void crash(int lost) {
         down = true;
@@ -237,7 +237,7 @@ public final class MemoryDatabase {
         wakes.crash();
     }
 
-    /** Starts the server again. Nodes that listen connect again. */
+    /** Restarts the server. Listening nodes reconnect. */
     public synchronized void restart() {
         down = false;
         wakes.restart();
@@ -253,7 +253,7 @@ public final class MemoryDatabase {
         }
     }
 
-    /** Runs a transaction and commits it; what it throws rolls it back. The caller holds the monitor. */
+    /** Runs and commits a transaction, rolling it back if it throws. The caller holds the monitor. */
     <R> R commit(boolean flushed, Supplier<R> transaction) {
         try {
             R result = transaction.get();
@@ -280,20 +280,17 @@ public final class MemoryDatabase {
         }
     }
 
-    /**
-     * Shows that the database goes on from a point in its past, as a promoted standby or a restored backup does. What was
-     * lost is not taken away by this.
-     */
+    /** Starts a new timeline, as a promoted standby or restored backup does. Does not delete any data. */
     public synchronized void showRestored() {
         layout.restore();
     }
 
     /**
-     * Removes published records, as a lost tail or a careless operator would.
+     * Deletes published records to simulate a lost log tail or an operator error.
      *
-     * @param partition where
-     * @param from the first position to remove
-     * @param to the position behind the last one to remove
+     * @param partition the partition
+     * @param from the first position to delete
+     * @param to the end position, exclusive
      */
     public synchronized void removeRecords(StreamPartition partition, long from, long to) {
         log.remove(partition, from, to);
@@ -302,11 +299,11 @@ public final class MemoryDatabase {
     }
 
     /**
-     * Makes published records look older than they are, as if time had passed since: for delays and retention.
+     * Backdates published records, for testing delays and retention.
      *
-     * @param partition where
-     * @param to the position behind the last one to age
-     * @param by how much older
+     * @param partition the partition
+     * @param to the end position, exclusive
+     * @param by the duration to subtract from their timestamps
      */
     public synchronized void ageRecords(StreamPartition partition, long to, Duration by) {
         log.age(partition, to, by);

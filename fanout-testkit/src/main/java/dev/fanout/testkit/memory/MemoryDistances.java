@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** How far everything is. */
+/** Implements {@link Distances}, the lag and progress queries, in memory. */
 final class MemoryDistances implements Distances {
 
     private final MemoryDatabase database;
@@ -93,7 +93,7 @@ final class MemoryDistances implements Distances {
                 Duration.ZERO);
     }
 
-    /** What a child publishes is old when it comes, and says nothing of the relay. */
+    /** Returns a lane's latest appended record. Ignores forwarded events, whose age does not measure relay lag. */
     private Optional<Row> lastAppended(int lane) {
         Layout layout = database.layout.layout();
         return layout.streams().stream()
@@ -136,7 +136,7 @@ final class MemoryDistances implements Distances {
                         .orElse(rebuilding),
                 database.log
                         .at(at.stream(), partition, cursor.position() - 1)
-                        // a copy begins behind what another has taken
+                        // a new generation starts after records that its predecessor processed
                         .filter(row -> cursor.counts().sum() > 0)
                         .flatMap(row -> database.progress
                                 .advanced(place)
@@ -185,7 +185,10 @@ final class MemoryDistances implements Distances {
                         .map(end -> new Status.Drill(end, run.cause())));
     }
 
-    /** Times never fall within a partition, and what retention has removed was due. */
+    /**
+     * Finds the first position that is not due. Timestamps never decrease within a partition, and records deleted by
+     * retention were due.
+     */
     private static long firstNotDue(Collection<Row> pending, Instant published, long head) {
         return pending.stream()
                 .filter(row -> row.committedAt().isAfter(published))

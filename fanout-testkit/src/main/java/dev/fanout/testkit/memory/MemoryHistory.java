@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The history, and the rebuilds that read it. */
+/** Implements {@link History}, including rebuilds, in memory. */
 final class MemoryHistory implements History {
 
     private final MemoryDatabase database;
@@ -98,7 +98,7 @@ final class MemoryHistory implements History {
                 .filter(run -> !run.rebuild().state().isOver());
     }
 
-    /** The highest number that a copy of a child's store ever had: each is used once. */
+    /** Returns the highest generation that the child's store has had. Generations are never reused. */
     private int copies(Attachment child) {
         int last = database.rebuilds.find(child.child()).map(Run::copies).orElse(0);
         return Math.max(last, child.generation());
@@ -146,7 +146,7 @@ final class MemoryHistory implements History {
         return link.write(() -> callOff(child));
     }
 
-    /** Calls a rebuild off within a transaction. */
+    /** Cancels a rebuild within a transaction. */
     boolean callOff(String child) {
         Optional<Run> running = running(child).filter(run -> run.rebuild().state() != State.DROPPING);
         running.ifPresent(run -> {
@@ -300,7 +300,7 @@ final class MemoryHistory implements History {
         return turn(run, State.DONE, run.rebuild().generation());
     }
 
-    /** Whether what was filled has missed records, or may hold what was lost since. */
+    /** Returns whether the backfilled store missed records or may contain events lost in a restore. */
     private boolean isDoubtful(Run run) {
         return database.layout.incarnation() > run.incarnation()
                 || database.layout.hasMissed(run.rebuild().attachment());

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The nodes and what they own, as one node sees and changes them. */
+/** Implements {@link Leases} in memory. */
 final class MemoryLeases implements Leases {
 
     private final MemoryDatabase database;

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The published streams, as one node reads them. */
+/** Implements {@link Log} in memory. */
 final class MemoryLog implements Log {
 
     private final MemoryDatabase database;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The relay's side. */
+/** Implements {@link Outbox} in memory. */
 final class MemoryOutbox implements Outbox {
 
     private final MemoryDatabase database;

@@ -9,7 +9,7 @@ import dev.fanout.spi.Parked;
 import java.util.List;
 import java.util.Optional;
 
-/** What is set aside, as one node reads it and asks for it. */
+/** Implements {@link Parked} in memory. */
 final class MemoryParked implements Parked {
 
     private final MemoryDatabase database;

@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Instances of queues, as one node reads and changes them. */
+/** Implements {@link Queues} in memory. */
 final class MemoryQueues implements Queues {
 
     private final MemoryDatabase database;

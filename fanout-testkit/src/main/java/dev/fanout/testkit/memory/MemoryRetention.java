@@ -9,7 +9,7 @@ import dev.fanout.spi.StreamPartition;
 import java.time.Instant;
 import java.util.List;
 
-/** Old records go. */
+/** Implements {@link Retention} in memory. */
 final class MemoryRetention implements Retention {
 
     private final MemoryDatabase database;
@@ -53,7 +53,7 @@ final class MemoryRetention implements Retention {
                 .anyMatch(queue -> database.parked.event(queue, entity, version).isPresent());
     }
 
-    /** What is before every queue's cursor. */
+    /** Returns the lowest cursor position among the queues. */
     private long behindAll(List<Attachment> queues, int partition) {
         return queues.stream()
                 .mapToLong(queue -> database.cursors.cursor(queue, partition).position())

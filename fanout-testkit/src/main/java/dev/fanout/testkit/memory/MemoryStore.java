@@ -26,8 +26,8 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * One node's store on a {@link MemoryDatabase}. It passes the same contract as the one on PostgreSQL, and its
- * transaction handle is a {@link MemoryTransaction}. Safe for use by many threads.
+ * A node's store on a {@link MemoryDatabase}. It passes the same contract tests as the PostgreSQL store and uses {@link
+ * MemoryTransaction} as its transaction handle. This class is thread-safe.
  */
 public final class MemoryStore implements Store<MemoryTransaction> {
 
@@ -84,7 +84,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     }
 
     /**
-     * Makes a store on a database of its own, for tests with one node.
+     * Creates a store with its own database, for single-node tests.
      *
      * @return the store
      */
@@ -101,14 +101,14 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         return database;
     }
 
-    /** Breaks the connection that hears wakes and holds lanes, and makes it again. */
+    /** Drops and re-establishes the connection that receives notifications and holds lanes. */
     public void reconnect() {
         wakes.reconnect();
     }
 
     /**
-     * Cuts this node off from the database: every call fails, and nothing is heard. The server does not notice so soon: the
-     * lanes that the node held stay held, until it is mended or closed.
+     * Simulates a network partition: every call fails and no notifications arrive. The server does not detect it, so
+     * the node's lanes stay held until {@link #mend()} is called or the store is closed.
      */
     public void cut() {
         synchronized (database) {
@@ -117,7 +117,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         }
     }
 
-    /** Lets this node reach the database again. */
+    /** Restores this node's connection to the database. */
     public void mend() {
         synchronized (database) {
             link.cut(false);
@@ -152,7 +152,10 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         return layout;
     }
 
-    /** As on PostgreSQL, where a relay must know whether its lane numbers the events of each tenant. */
+    /**
+     * Revokes the lane leases of new tenant-partitioned streams. As in PostgreSQL, a relay must know whether its lane
+     * assigns tenant sequence numbers.
+     */
     private void endRelays(Layout before, Layout after) {
         after.streams().stream()
                 .filter(stream -> stream.partitioner() == Partitioner.TENANT

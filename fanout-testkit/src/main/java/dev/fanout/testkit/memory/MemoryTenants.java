@@ -5,7 +5,7 @@ import dev.fanout.Event;
 import dev.fanout.spi.Tenants;
 import java.util.List;
 
-/** What was published by tenant, as one node reads it. */
+/** Implements {@link Tenants} in memory. */
 final class MemoryTenants implements Tenants {
 
     private final MemoryDatabase database;

@@ -11,8 +11,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction of a {@link MemoryDatabase}: what an application hands to {@code append}, as it would a JDBC
- * connection. Its writes are its own until {@link #commit()}; its locks are held until it ends.
+ * A transaction on a {@link MemoryDatabase}. Pass it to {@code append} in place of a JDBC connection. Its writes are
+ * invisible to other transactions until {@link #commit()}, and it holds its locks until it ends.
  *
  * <p>For use by one thread at a time.
  */
@@ -28,7 +28,7 @@ public final class MemoryTransaction implements AutoCloseable {
     final HostTable.Writes rows = new HostTable.Writes();
     final Set<Integer> notifications = new LinkedHashSet<>();
 
-    /** Whose lock this one waits for, to find deadlocks. */
+    /** The transaction whose lock this one is waiting for. Used for deadlock detection. */
     @Nullable
     MemoryTransaction waitsFor;
 
@@ -38,7 +38,7 @@ public final class MemoryTransaction implements AutoCloseable {
     private enum State {
         LIVE,
         ENDED,
-        /** The server died. */
+        /** Aborted by a server crash. */
         LOST
     }
 
@@ -48,10 +48,10 @@ public final class MemoryTransaction implements AutoCloseable {
     }
 
     /**
-     * Makes all writes visible at once, lets go of the locks, and sends the notifications.
+     * Makes all writes visible atomically, releases the locks and sends the notifications.
      *
-     * @throws dev.fanout.StoreUnavailableException if the database has crashed since the transaction began, so that nothing
-     *     was committed, or if the answer to the commit was lost ({@link MemoryDatabase#commits}), so that something may have been
+     * @throws dev.fanout.StoreUnavailableException if the database has crashed since the transaction began (nothing was
+     *     committed), or if the commit response was lost (the outcome is unknown; see {@link MemoryDatabase#commits})
      */
     public void commit() {
         synchronized (database) {
@@ -60,7 +60,7 @@ public final class MemoryTransaction implements AutoCloseable {
         }
     }
 
-    /** Commits together with what an engine's step writes; both or neither. */
+    /** Commits atomically with the engine's checkpoint. */
     void commit(boolean flushed, Runnable step) {
         requireLive();
         try {
@@ -79,7 +79,7 @@ public final class MemoryTransaction implements AutoCloseable {
         return true;
     }
 
-    /** Forgets all writes and lets go of the locks. Does nothing if the transaction has ended. */
+    /** Discards all writes and releases the locks. Does nothing if the transaction has ended. */
     public void rollback() {
         synchronized (database) {
             if (state == State.LIVE) {
@@ -95,9 +95,9 @@ public final class MemoryTransaction implements AutoCloseable {
     }
 
     /**
-     * Returns the transaction's id, which its first write gave it.
+     * Returns the transaction id, which is assigned at the first write.
      *
-     * @return the id, empty before the first write
+     * @return the id, or empty before the first write
      */
     public OptionalLong id() {
         synchronized (database) {
@@ -106,10 +106,10 @@ public final class MemoryTransaction implements AutoCloseable {
     }
 
     /**
-     * Writes a row of the host's own, under its lock: what an application's own table would be.
+     * Locks and writes a row of the simulated application table.
      *
      * @param key the row's key
-     * @param value its value
+     * @param value the row's value
      */
     public void put(String key, String value) {
         Objects.requireNonNull(value, "value");
@@ -121,10 +121,10 @@ public final class MemoryTransaction implements AutoCloseable {
     }
 
     /**
-     * Reads a row of the host's own as this transaction sees it.
+     * Reads a row of the simulated application table, including this transaction's uncommitted writes.
      *
      * @param key the row's key
-     * @return its value, if there is one
+     * @return the value, or empty if the row does not exist
      */
     public Optional<String> get(String key) {
         synchronized (database) {
@@ -133,7 +133,7 @@ public final class MemoryTransaction implements AutoCloseable {
         }
     }
 
-    /** The first write gives the id. */
+    /** Assigns the transaction id at the first write. */
     void wrote() {
         if (id.isEmpty()) {
             id = OptionalLong.of(database.transactions.nextId());
@@ -150,7 +150,7 @@ public final class MemoryTransaction implements AutoCloseable {
         }
     }
 
-    /** The server died, and the transaction with it. */
+    /** Aborts the transaction because the server crashed. */
     void lose() {
         end(State.LOST);
     }
@@ -160,7 +160,7 @@ public final class MemoryTransaction implements AutoCloseable {
         database.transactions.end(this);
     }
 
-    /** Returns the id, or that there is none yet. */
+    /** Returns the transaction id, or a placeholder before the first write. */
     @Override
     public String toString() {
         return id.isPresent() ? Long.toString(id.getAsLong()) : "without an id";

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's wakes. What it is told is put into a queue under the database's monitor, and handed on from there by one
- * task at a time of the node's own platform: in order, and never under the monitor.
+ * Implements {@link Wakes} in memory. Notifications are queued under the database's monitor. A single task at a time on
+ * the node's platform delivers them, in order and outside the monitor.
  */
 final class MemoryWakes implements Wakes {
 
@@ -52,7 +52,7 @@ final class MemoryWakes implements Wakes {
         }
     }
 
-    /** Loses the connection with all that it held and was about to hear, and makes it again. */
+    /** Drops the connection, with its lanes and pending notifications, and reconnects. */
     void reconnect() {
         synchronized (database) {
             if (database.wakes.listens(this)) {
@@ -63,7 +63,7 @@ final class MemoryWakes implements Wakes {
         }
     }
 
-    /** Nothing that was on its way arrives any more. */
+    /** Discards in-flight notifications and reports the disconnection. */
     void disconnected() {
         connection++;
         told.clear();
@@ -76,7 +76,7 @@ final class MemoryWakes implements Wakes {
         }
     }
 
-    /** Hears what was sent on this connection, now or later. */
+    /** Delivers a notification sent on this connection, immediately or after a delay. */
     void hear(Duration after, Consumer<Hearer> what) {
         if (after.isZero()) {
             hear(connection, what);
@@ -104,7 +104,7 @@ final class MemoryWakes implements Wakes {
     @Override
     public OptionalLong letGo(int lane) {
         synchronized (database) {
-            // MUST be in this order: an append that comes between would be silent, and not be below the snapshot
+            // MUST be in this order: otherwise an append in between would neither notify nor be below the snapshot
             boolean held = link.isUp() && database.wakes.letGo(this, lane);
             return held ? OptionalLong.of(database.transactions.next()) : OptionalLong.empty();
         }
@@ -134,7 +134,7 @@ final class MemoryWakes implements Wakes {
         }
     }
 
-    /** A node whose threads have ended hears nothing; whoever commits must not notice. */
+    /** Schedules delivery. A node whose threads have stopped receives nothing, and this must not fail the commit. */
     private boolean submit() {
         return handsOn(() -> platform.execute(this::handOn));
     }

@@ -4,7 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Codec;
 import dev.fanout.Settings;
 
-/** What one node said of itself when it opened its store. */
+/** The codec and settings that a node declared when it opened its store. */
 final class Opened {
 
     private volatile Codec codec = UnopenedCodec.INSTANCE;

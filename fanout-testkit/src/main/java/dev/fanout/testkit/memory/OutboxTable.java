@@ -14,7 +14,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What is committed and not yet published, by lane and id, with the frontiers that relays left behind. */
+/** Stores committed, unpublished rows by lane and id, and the frontiers saved by relays. */
 final class OutboxTable {
 
     private final Map<Integer, SortedMap<Long, Row>> lanes = new HashMap<>();
@@ -28,23 +28,23 @@ final class OutboxTable {
         this.clock = clock;
     }
 
-    /** One event on its way to one stream. */
+    /** An event awaiting publication to a stream. */
     record Row(long id, int lane, StreamPartition to, EventRow event, Instant writtenAt) {}
 
-    /** What one transaction wrote. */
+    /** The uncommitted writes of a transaction. */
     static final class Writes {
 
         private final List<Row> rows = new ArrayList<>();
     }
 
-    /** Draws an id for each route. The sequence does not roll back, and its order is the order of the draws. */
+    /** Allocates an id for each route. Ids increase in allocation order and are not reused after a rollback. */
     void draw(Writes writes, EventRow event) {
         for (Route route : event.facts().routes()) {
             writes.rows.add(draw(event, route));
         }
     }
 
-    /** Draws one id. */
+    /** Allocates the id for a single route. */
     Row draw(EventRow event, Route route) {
         long id = sequences
                 .computeIfAbsent(route.lane(), lane -> journal.sequence(1, Journal.AHEAD))
@@ -69,12 +69,12 @@ final class OutboxTable {
                 .count();
     }
 
-    /** What waits, in any lane. */
+    /** Returns the unpublished events of all lanes. */
     Stream<EventRow> events() {
         return lanes.values().stream().flatMap(rows -> rows.values().stream()).map(Row::event);
     }
 
-    /** What waits for a stream. */
+    /** Returns the unpublished events of a stream. */
     Stream<EventRow> events(int stream) {
         return lanes.values().stream()
                 .flatMap(rows -> rows.values().stream())

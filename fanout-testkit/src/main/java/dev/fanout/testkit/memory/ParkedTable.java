@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Entities that are set aside, and their events. */
+/** Stores parked entities and their events. */
 final class ParkedTable {
 
     private final Map<Key, Row> entities = new HashMap<>();
@@ -41,7 +41,7 @@ final class ParkedTable {
 
     private record Key(int attachment, long entity) {}
 
-    /** What is asked of one, in the order of asking. */
+    /** A requeue or discard request for an entity. {@code nth} gives the request order. */
     private record Asked(long nth, Wish wish, long upTo) {}
 
     private record Row(
@@ -68,7 +68,7 @@ final class ParkedTable {
         return entities.containsKey(new Key(attachment.no(), entity));
     }
 
-    /** Removes what belongs to attachments that are over. */
+    /** Deletes the rows of ended attachments. */
     long sweep(IntPredicate over) {
         return journal.removeIf(entities, key -> over.test(key.attachment()))
                 + journal.removeIf(events, key -> over.test(key.attachment()));
@@ -78,7 +78,7 @@ final class ParkedTable {
         return events.values().stream().flatMap(rows -> rows.values().stream()).map(LogTable.Row::event);
     }
 
-    /** Where something is asked for. */
+    /** Returns the partitions with pending requests. */
     Set<Leases.Asked> asked() {
         return entities.values().stream()
                 .filter(row -> row.asked() != null)
@@ -125,7 +125,9 @@ final class ParkedTable {
         }
     }
 
-    /** What a child had set aside as new, too, is new to the copy that takes its place. */
+    /**
+     * Clears the replay flag of events parked by the new generation that the old one had parked as first deliveries.
+     */
     void renew(Layout.Attachment copy, Layout.Attachment old) {
         for (Row row : rows(copy).toList()) {
             NavigableMap<Long, LogTable.Row> known = events(row.key());
@@ -169,7 +171,7 @@ final class ParkedTable {
         return Optional.ofNullable(events(new Key(attachment.no(), entity)).get(version));
     }
 
-    /** Counts those of a partition at positions. */
+    /** Counts a partition's parked events in a position range. */
     long count(Layout.Attachment attachment, int partition, long from, long to) {
         return rows(attachment)
                 .filter(row -> row.partition() == partition)
@@ -178,7 +180,7 @@ final class ParkedTable {
                 .count();
     }
 
-    /** Asks something of one entity, or of all; returns how many these are. */
+    /** Records a request for an entity, or for all entities, and returns the number affected. */
     long request(Layout.Attachment attachment, Optional<Long> entity, Wish wish) {
         List<Row> meant = rows(attachment)
                 .filter(row -> entity.isEmpty() || entity.get() == row.key().entity())

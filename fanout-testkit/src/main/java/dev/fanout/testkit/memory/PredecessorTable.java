@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Attachments of before whose gates are still asked for: by whom, and up to which position. A child that needs a rebuild may come to
- * any of it again, wherever its cursor stands.
+ * Tracks previous attachments whose gates are still needed, by successor and up to which position. A child that needs a
+ * rebuild may need any of them again, regardless of its cursor position.
  */
 final class PredecessorTable {
 
@@ -27,7 +27,7 @@ final class PredecessorTable {
         this.layout = layout;
     }
 
-    /** Has an attachment come after another, and after those that this one still asks for. */
+    /** Makes an attachment the successor of {@code before} and of the predecessors that {@code before} still needs. */
     void follow(Attachment before, Attachment attachment, int partition, long head) {
         Place place = new Place(attachment.no(), partition);
         Map<Integer, Long> all = new TreeMap<>(of(new Place(before.no(), partition)));
@@ -64,7 +64,7 @@ final class PredecessorTable {
         return new Earlier(until, versions);
     }
 
-    /** Forgets what nobody asks for any more. */
+    /** Deletes predecessors that are no longer needed. */
     long sweep() {
         long rows = 0;
         for (Place place : List.copyOf(untils.keySet())) {

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 
-/** When relays looked, when cursors moved, and what failed last. */
+/** Records the latest relay polls, cursor advances and failures. */
 final class ProgressTable {
 
     private final Map<Integer, Instant> looks = new HashMap<>();
@@ -23,7 +23,7 @@ final class ProgressTable {
         this.journal = journal;
     }
 
-    /** No change of a table: the sign of life of whoever looks. */
+    /** Records a relay poll as a liveness signal, without journaling it. */
     void looked(int lane, Instant now) {
         looks.put(lane, now);
     }
@@ -49,7 +49,7 @@ final class ProgressTable {
         return Optional.ofNullable(failures.get(place));
     }
 
-    /** Removes what belongs to attachments that are over. */
+    /** Deletes the rows of ended attachments. */
     void sweep(IntPredicate over) {
         journal.removeIf(advances, place -> over.test(place.attachment()));
         journal.removeIf(failures, place -> over.test(place.attachment()));

@@ -28,7 +28,7 @@ import java.util.function.IntPredicate;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
-/** Instances of queues, what waits for them, what they have got, and which of them are behind. */
+/** Stores queue instances, their items, their delivery records and their catch-up state. */
 final class QueueTable {
 
     private final Map<Long, Row> instances = new TreeMap<>();
@@ -100,7 +100,7 @@ final class QueueTable {
         return instances().filter(row -> row.queue().equals(queue));
     }
 
-    /** Where instances are to catch up. */
+    /** Returns the partitions in which instances need to catch up. */
     Stream<Leases.Asked> asked() {
         return behind.entrySet().stream()
                 .filter(one -> one.getValue().state() == State.CATCHING_UP)
@@ -114,7 +114,7 @@ final class QueueTable {
                 .findFirst();
     }
 
-    /** Stores an instance, with the number that it has or a new one. */
+    /** Stores an instance, keeping its number if it already exists. */
     Row put(String queue, Registration registration) {
         Optional<Row> known =
                 find(queue, registration.spec().tenant(), registration.spec().id());
@@ -132,7 +132,7 @@ final class QueueTable {
                 new Row(row.no(), changes.next(), row.queue(), true, row.late(), row.registration()));
     }
 
-    /** Changes an instance, for which an entity is parked no more. */
+    /** Updates an instance after an entity is unparked for it. */
     void unparked(long instance, long events) {
         journal.put(discarded, instance, discarded(instance) + events);
         instance(instance).ifPresent(row -> put(row.queue(), row.registration()));
@@ -162,7 +162,7 @@ final class QueueTable {
         return behind.values().stream().filter(one -> one.instance() == instance);
     }
 
-    /** What waits for an instance, by number. */
+    /** Returns an instance's queued items, by number. */
     NavigableMap<Long, Waiting> items(long instance) {
         return Collections.unmodifiableNavigableMap(items.getOrDefault(instance, Collections.emptyNavigableMap()));
     }
@@ -171,7 +171,7 @@ final class QueueTable {
         return Optional.ofNullable(instances.get(no)).filter(row -> !row.removed());
     }
 
-    /** Takes an item out of its line, if it is still there. */
+    /** Removes an item from its instance queue, if present. */
     Optional<Waiting> take(long instance, long no) {
         Map<Long, Waiting> line = items.getOrDefault(instance, Collections.emptyNavigableMap());
         Optional<Waiting> item = Optional.ofNullable(line.get(no));
@@ -179,7 +179,7 @@ final class QueueTable {
         return item;
     }
 
-    /** Writes what a step puts into lines. */
+    /** Enqueues the items of a checkpoint. */
     void advance(Advance step, Instant now, EntityTable entities, LogTable log) {
         StreamPartition at = new StreamPartition(step.attachment().stream(), step.partition());
         int attachment = step.attachment().no();
@@ -230,15 +230,15 @@ final class QueueTable {
         }
     }
 
-    /** Whether neither this nor a newer event of its entity is in the instance's line, or was. */
+    /** Returns whether neither this event nor a later version of its entity was ever enqueued for the instance. */
     private boolean isNewer(Delivered event) {
         Delivered next = delivered.ceilingKey(event);
         return next == null || !next.isOfSameLine(event);
     }
 
     /**
-     * Removes what waits for instances that were removed, and where instances of attachments that are over stood. Where one stood that was
-     * removed itself is the business of the queue's owner, for as long as nodes may not have heard of it.
+     * Deletes the items of removed instances and the catch-up positions of ended attachments. The queue's owner deletes
+     * a removed instance's own position, because some nodes may not have seen the removal yet.
      */
     long sweep(IntPredicate over) {
         LongPredicate removed = instance -> instance(instance).isEmpty();
@@ -251,7 +251,9 @@ final class QueueTable {
         return rows;
     }
 
-    /** Removes lines whose stream is deleted: what waits there, then what is known of what they got, then the instances. */
+    /**
+     * Deletes the instance queues of a deleted stream: first the items, then the delivery records, then the instances.
+     */
     long remove(Set<Long> lines, int limit) {
         long rows = 0;
         for (long line : lines) {
@@ -267,7 +269,9 @@ final class QueueTable {
         return journal.removeIf(instances, lines::contains, limit);
     }
 
-    /** Forgets what was delivered of records that are gone, but for events that are parked: by entity and version. */
+    /**
+     * Deletes the delivery records of deleted log records, except for parked events (tested by entity and version).
+     */
     void prune(StreamPartition partition, long first, BiPredicate<Long, Long> parked) {
         List<Delivered> gone = new ArrayList<>();
         delivered.forEach((event, place) -> {

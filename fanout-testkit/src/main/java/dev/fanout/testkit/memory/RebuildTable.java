@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
-/** The newest rebuild of each child, and how far its partitions are. */
+/** Stores each child's latest rebuild and its progress per partition. */
 final class RebuildTable {
 
     private final Map<String, Run> runs = new TreeMap<>();
@@ -32,7 +32,7 @@ final class RebuildTable {
 
     private record At(int rebuild, int partition) {}
 
-    /** A rebuild, with the highest number that a copy of the child's store ever had, and what only its report needs. */
+    /** A rebuild, with the highest generation that the child's store has had and the data for its report. */
     record Run(
             Rebuilding rebuild,
             int copies,
@@ -98,7 +98,7 @@ final class RebuildTable {
         return Math.toIntExact(numbers.next());
     }
 
-    /** Puts a rebuild in the place of the child's last one. */
+    /** Stores a rebuild, replacing the child's previous one. */
     void add(Run run) {
         find(run.rebuild().child())
                 .ifPresent(last -> journal.removeIf(
@@ -110,7 +110,10 @@ final class RebuildTable {
         return Optional.ofNullable(runs.get(child));
     }
 
-    /** Whether a store that was emptied for a rebuild misses nothing by it: as long as that is owned, nobody else has taken it further. */
+    /**
+     * Returns whether resetting a store for a rebuild lost nothing. While the lease is held, no other node can have
+     * advanced that rebuild.
+     */
     boolean isYetToFill(Attachment child, Rebuilding emptied, boolean owned) {
         return find(child.child())
                 .map(Run::rebuild)
@@ -121,7 +124,7 @@ final class RebuildTable {
                 .isPresent();
     }
 
-    /** The rebuild that has yet to fill a partition. */
+    /** Returns the rebuild that still has to backfill a partition. */
     Optional<Run> filling(Attachment attachment, int partition) {
         return runs.values().stream()
                 .filter(run -> run.rebuild().attachment() == attachment.no())

@@ -2,9 +2,8 @@
 package dev.fanout.testkit.memory;
 
 /**
- * Numbers that grow. A rollback gives none back. Some are written to the journal ahead, as PostgreSQL does: after a crash
- * it goes on behind those, so that some may be skipped; and those whose writing ahead was lost come again, but then every
- * commit that could have shown them was lost as well.
+ * Simulates a PostgreSQL sequence. A rollback does not return values. Values are journaled in advance, so a crash can
+ * skip some. If a crash loses that journal entry, the values are reused, but every commit that used them was lost too.
  */
 final class Sequence {
 
@@ -29,7 +28,7 @@ final class Sequence {
         return ++last;
     }
 
-    /** The lowest number that was not given out. */
+    /** Returns the next value without allocating it. */
     long upcoming() {
         return last + 1;
     }

@@ -9,8 +9,8 @@ import java.time.ZoneOffset;
 import java.util.function.LongSupplier;
 
 /**
- * A clock for a database, which runs with some monotonic time and can be set: forward and backward, as a server's clock is
- * by people and by NTP, while the time that nodes measure goes on. Safe for use by many threads.
+ * A database clock that follows a monotonic time source and can be stepped forward or backward, as an operator or NTP
+ * steps a server's clock. Steps do not affect the monotonic time that nodes measure. This class is thread-safe.
  */
 public final class SteppingClock extends Clock {
 
@@ -26,10 +26,10 @@ public final class SteppingClock extends Clock {
     }
 
     /**
-     * Makes a clock.
+     * Creates a clock.
      *
-     * @param nanoTime the monotonic time that it runs with, for example a platform's
-     * @param start what it shows now
+     * @param nanoTime the monotonic time source, for example a platform's
+     * @param start the initial time
      * @return the clock
      */
     public static SteppingClock over(LongSupplier nanoTime, Instant start) {
@@ -37,9 +37,9 @@ public final class SteppingClock extends Clock {
     }
 
     /**
-     * Sets the clock.
+     * Steps the clock.
      *
-     * @param by how far from what it shows; negative for backward
+     * @param by the amount to add; negative to step backward
      */
     public synchronized void step(Duration by) {
         stepped = stepped.plus(by);
@@ -55,7 +55,7 @@ public final class SteppingClock extends Clock {
         return ZoneOffset.UTC;
     }
 
-    /** Refuses: a database has one clock, and it is in UTC. */
+    /** Always throws {@link UnsupportedOperationException}, because the database clock is in UTC. */
     @Override
     public Clock withZone(ZoneId zone) {
         throw new UnsupportedOperationException("this clock is in UTC");

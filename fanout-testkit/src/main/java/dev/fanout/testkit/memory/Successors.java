@@ -6,10 +6,13 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.StreamPartition;
 import java.util.List;
 
-/** Where the cursors of what a rebuild fills stand to those of the child. */
+/** Relates the cursors of a rebuild's attachment to those of the child that it replaces. */
 record Successors(MemoryDatabase database) {
 
-    /** Where one begins. A child that has examined nothing yet never waited for what is not due. */
+    /**
+     * Returns the start position. A child that has not processed any record has not waited for records that are not
+     * due.
+     */
     long anchor(Attachment child, StreamPartition at) {
         Cursor cursor = database.cursors.cursor(child, at.partition());
         long stands = Math.max(cursor.position(), database.log.first(at));
@@ -18,13 +21,15 @@ record Successors(MemoryDatabase database) {
                 : Math.min(stands, database.log.due(at, database.clock.instant().minus(child.delay())));
     }
 
-    /** Whether a copy lacks what the child has examined. */
+    /** Returns whether the new generation's cursor is behind the child's. */
     boolean isBehind(Attachment copy, Attachment old, int partition) {
         Cursor stands = database.cursors.cursor(old, partition);
         return hasMoved(stands) && database.cursors.cursor(copy, partition).position() < stands.position();
     }
 
-    /** Has the gates of before kept, for what the child had been delivered ahead of its cursor; unless all of it is to be new. */
+    /**
+     * Keeps the previous gates, which record deliveries ahead of the cursor, unless the rebuild repeats side effects.
+     */
     void follow(Attachment old, Attachment filled, List<StreamPartition> partitions, boolean effects) {
         if (!effects) {
             partitions.forEach(at -> database.predecessors.follow(old, filled, at.partition(), database.log.head(at)));

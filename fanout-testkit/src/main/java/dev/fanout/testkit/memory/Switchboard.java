@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Who listens, who holds which lane, and what is told to whom. */
+/** Tracks listening nodes and lane holders, and routes notifications. */
 final class Switchboard {
 
     private final Set<MemoryWakes> listening = new LinkedHashSet<>();
@@ -22,7 +22,7 @@ final class Switchboard {
     private final List<Notification> pending = new ArrayList<>();
     private Supplier<List<Duration>> arrivals = () -> List.of(Duration.ZERO);
 
-    /** What a transaction tells all nodes but one, once it has committed. */
+    /** A notification sent on commit to every node other than {@code except}. */
     private record Notification(@Nullable MemoryWakes except, Consumer<Wakes.Hearer> what) {}
 
     void arrivals(Supplier<List<Duration>> decided) {

@@ -9,7 +9,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The events of each tenant in the streams that number them. The last of each stays, so that no number is given twice. */
+/**
+ * Stores each tenant's events in streams with tenant sequences. Keeps each tenant's last event, so that sequence
+ * numbers are never reused.
+ */
 final class TenantTable {
 
     private final Map<Key, NavigableMap<Long, LogTable.Row>> tenants = new HashMap<>();
@@ -21,7 +24,7 @@ final class TenantTable {
 
     private record Key(int stream, String tenant) {}
 
-    /** Gives an event the next number of its tenant. */
+    /** Assigns the tenant's next sequence number to an event. */
     long add(int stream, EventRow event) {
         NavigableMap<Long, LogTable.Row> rows =
                 rows(new Key(stream, event.entity().tenant()));
@@ -30,12 +33,12 @@ final class TenantTable {
         return number;
     }
 
-    /** The events behind a number. */
+    /** Returns a tenant's events after a sequence number. */
     Collection<LogTable.Row> after(int stream, String tenant, long number) {
         return rows(new Key(stream, tenant)).tailMap(number, false).values();
     }
 
-    /** Forgets a record that goes by age, with what its tenant still has from before it, and never the tenant's last. */
+    /** Deletes an expired record and its tenant's earlier records. Always keeps the tenant's last record. */
     void remove(int stream, LogTable.Row record) {
         NavigableMap<Long, LogTable.Row> rows =
                 rows(new Key(stream, record.event().entity().tenant()));
@@ -47,7 +50,7 @@ final class TenantTable {
         return tenants.values().stream().flatMap(rows -> rows.values().stream()).map(LogTable.Row::event);
     }
 
-    /** Removes what there is of a stream. */
+    /** Deletes a stream's rows. */
     long remove(int stream, int limit) {
         long removed = 0;
         for (Map.Entry<Key, NavigableMap<Long, LogTable.Row>> entry : tenants.entrySet()) {

@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The transactions that are open, their ids, and the rows that they have locked. */
+/** Tracks open transactions, their ids and their row locks. */
 final class Transactions {
 
-    /** Not 1: an id that is mistaken for a version or a position should look wrong. */
+    /** Starts well above 1, so that an id mistaken for a version or position is easy to spot. */
     private static final long FIRST_ID = 700;
 
     private final MemoryDatabase database;
@@ -34,10 +34,10 @@ final class Transactions {
         }
     }
 
-    /** Takes a row's lock and keeps it to the end of the transaction; waits for another that holds it. */
+    /** Locks a row until the transaction ends, waiting if another transaction holds the lock. */
     void lock(MemoryTransaction transaction, Object row) {
-        // MUST have its id before it waits, as a writer on PostgreSQL has: one that got it later could slip past a
-        // horizon that was taken meanwhile
+        // MUST assign the id before waiting, as PostgreSQL does: an id assigned later could escape a horizon taken
+        // during the wait
         transaction.wrote();
         try {
             while (locks.getOrDefault(row, transaction) != transaction) {
@@ -73,7 +73,7 @@ final class Transactions {
         database.notifyAll();
     }
 
-    /** All sessions are gone. */
+    /** Aborts all open transactions. */
     void crash() {
         List.copyOf(open).forEach(MemoryTransaction::lose);
     }
@@ -82,12 +82,12 @@ final class Transactions {
         return ids.next();
     }
 
-    /** The lowest id that has not been given out. */
+    /** Returns the next transaction id without assigning it. */
     long next() {
         return ids.upcoming();
     }
 
-    /** The lowest id that still runs; all below have ended. */
+    /** Returns the lowest running transaction id. All lower ids have ended. */
     long running() {
         long lowest = next();
         for (MemoryTransaction transaction : open) {

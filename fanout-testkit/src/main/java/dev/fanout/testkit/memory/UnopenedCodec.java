@@ -5,7 +5,7 @@ import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import org.jspecify.annotations.Nullable;
 
-/** Stands in where no declaration has named a codec: documents are then text and nothing more. */
+/** The placeholder codec until a declaration provides one. Documents are available only as text. */
 enum UnopenedCodec implements Codec {
     INSTANCE;
 

@@ -4,9 +4,9 @@ package dev.fanout.testkit.memory;
 import dev.fanout.FanoutException;
 
 /**
- * Says that a transaction begun with {@link MemoryDatabase#beginWithoutWaiting()} would have to wait for a lock.
- * Nothing was written by the call; the transaction is alive, and the call may be tried again once the holder has
- * ended. Locks that the call took before stay, as they would while waiting.
+ * Thrown when a transaction begun with {@link MemoryDatabase#beginWithoutWaiting()} would block on a lock. The call
+ * wrote nothing and the transaction remains usable, so the call can be retried after the lock holder ends. Locks that
+ * the call already acquired stay held, as they would during a wait.
  */
 public final class WouldBlockException extends FanoutException {
 

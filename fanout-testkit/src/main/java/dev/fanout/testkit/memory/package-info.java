@@ -1,6 +1,6 @@
 /**
- * A store that lives in memory and behaves as the one on PostgreSQL does. Start at {@code MemoryDatabase}, which is
- * what several nodes share, and {@code MemoryStore}, which is one node's view of it.
+ * An in-memory store that behaves like the PostgreSQL store. {@code MemoryDatabase} is the database that nodes share,
+ * and {@code MemoryStore} is a single node's view of it.
  *
  * @serial exclude
  */
