@@ -9,7 +9,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** Does what goes wrong to processes, database, derived stores and children, and what people do to them, at random moments. */
+/** Injects faults and operator actions into processes, the database, derived stores and children at random times. */
 final class Adversary {
 
     private static final Duration PACE = Duration.ofMillis(1500);
@@ -92,7 +92,7 @@ final class Adversary {
         world.later(seconds(4), () -> world.database().loseNotifications(false));
     }
 
-    /** One process, or all of them: the database is gone. */
+    /** Makes the database unreachable for a single process or for all of them. */
     private void cutOff() {
         Duration time = seconds(8);
         if (world.random().nextBoolean()) {
@@ -102,7 +102,7 @@ final class Adversary {
         }
     }
 
-    /** The database is gone, with all transactions and connections, and there again after a while. */
+    /** Crashes the database, ending all transactions and connections, and restarts it later. */
     private void crash() {
         if (world.isUp()) {
             world.crash();
@@ -125,7 +125,7 @@ final class Adversary {
 
     private void seeToParked() {
         String name = child().name();
-        // every instance is expected to get everything
+        // never discard from the queue: every instance must receive every event
         boolean discard = world.random().nextInt(3) == 0 && !name.equals(Child.LINES.name());
         cluster.any()
                 .filter(node -> !node.process().isStopped())
@@ -159,7 +159,7 @@ final class Adversary {
                 () -> world.ask(() -> cluster.api().fanout().children().resume(name)));
     }
 
-    /** A process is closed; its successor may lack a child. */
+    /** Closes a process and starts a replacement, which may lack a child. */
     private void deploy() {
         List<Child> children = new ArrayList<>(cluster.all());
         if (world.random().nextBoolean()) {
@@ -173,7 +173,10 @@ final class Adversary {
         });
     }
 
-    /** Somewhere before the last record, from which the head is read; after a crash, who knows which that is. */
+    /**
+     * Deletes records before the last one, which defines the head. Skipped while the database is down, because the last
+     * record is then unknown.
+     */
     private void removeRecords() {
         if (!world.isUp()) {
             return;
@@ -190,7 +193,7 @@ final class Adversary {
         }
     }
 
-    /** Undoes what people would undo in the end. */
+    /** Reattaches and resumes all children, as an operator eventually would. */
     void relent() {
         for (Child child : cluster.all()) {
             world.ask(() -> cluster.api().fanout().children().attach(child.name()));

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What must hold of each append, whatever has become of the children: it succeeds, no time passes in it, and no other task has to run
- * for it. Who holds which entity is known from what the application did, and not asked of the store.
+ * Checks that each append succeeds regardless of the children's state, takes no virtual time and needs no other task to
+ * run. Tracks entity locks from the application's calls, independently of the store.
  */
 final class AppendRules {
 
@@ -36,7 +36,7 @@ final class AppendRules {
         this.stored = stored;
     }
 
-    /** Appends events with a state; empty if that was refused. */
+    /** Appends events with a state. Returns empty if the append was rejected. */
     Optional<Appended> append(Node node, MemoryTransaction tx, Append events, String state) {
         EntityRef entity = events.entity();
         long begun = world.now();
@@ -64,12 +64,12 @@ final class AppendRules {
         return pending != null && pending.tx() != tx;
     }
 
-    /** The process has died with its connections, or faults have kept everybody from making the schema so far. */
+    /** Returns whether the process has died or faults have so far prevented schema creation. */
     private boolean hasNoDatabase(Node node, MemoryTransaction tx) {
         return !node.isAlive() || stored.layout(tx).isEmpty();
     }
 
-    /** A transaction has ended: all that it wrote is there now, or nothing. */
+    /** Records the end of a transaction, which committed either all of its writes or none. */
     void ended(MemoryTransaction tx, boolean isCommitted) {
         locked.forEach((entity, pending) -> {
             if (pending.tx() == tx && isCommitted) {

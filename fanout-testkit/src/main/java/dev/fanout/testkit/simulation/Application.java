@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The application: opens transactions, several at a time and interleaved, appends in them through this or that process, and
- * commits them or not. What it committed is what the model holds everything against.
+ * Simulates the application: runs interleaved transactions, appends through random processes, and commits or rolls
+ * back. The model checks everything against these commits.
  */
 final class Application {
 
@@ -52,7 +52,7 @@ final class Application {
         session.step();
     }
 
-    /** Begins some transactions close together that last differently long: a relay wakes and falls asleep between them. */
+    /** Starts a burst of transactions of different lengths, so that a relay wakes and goes idle between them. */
     void meet() {
         for (int i = 0; i < 5; i++) {
             coming++;
@@ -63,7 +63,7 @@ final class Application {
         }
     }
 
-    /** Begins no more transactions. */
+    /** Stops starting transactions. */
     void stop() {
         over = true;
     }
@@ -72,17 +72,17 @@ final class Application {
         return over && coming == 0 && open.isEmpty();
     }
 
-    /** The process died, and its connections with it. */
+    /** Rolls back the transactions of a dead process. */
     void died(Node node) {
         List.copyOf(open).stream().filter(session -> session.node == node).forEach(Session::rollback);
     }
 
-    /** The database died, and all transactions with it. */
+    /** Rolls back all transactions after a database crash. */
     void lost() {
         List.copyOf(open).forEach(Session::rollback);
     }
 
-    /** One transaction. */
+    /** An application transaction. */
     private final class Session {
         private final MemoryTransaction tx = world.database().beginWithoutWaiting();
         private final List<Written> written = new ArrayList<>();
@@ -117,7 +117,10 @@ final class Application {
             return world.upTo(dawdles ? Duration.ofSeconds(5) : longestPause);
         }
 
-        /** What another transaction has locked is tried again later, and given up in the end: that also solves deadlocks. */
+        /**
+         * Appends random events. Retries later if the entity is locked and eventually gives up, which also resolves
+         * deadlocks.
+         */
         private void append() {
             Append append = random();
             Optional<Appended> appended = rules.append(node, tx, append, Integer.toString(appends));

@@ -21,18 +21,18 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** One attachment of a child as the model knows it: where it began, where it stands, and what became of each event. */
+/** The model of a child's attachment: its start position, its cursors and the outcome of each event. */
 final class Attached {
 
     final Child child;
 
-    /** The rebuild that it was made for, if it was. */
+    /** The rebuild that created this attachment, if any. */
     final Optional<Layout.Rebuilding> filling;
 
-    /** Whose place it has taken to be filled anew. */
+    /** The attachment that this one replaced in a rebuild. */
     private @Nullable Attached before;
 
-    /** Another once it is paused, or takes the name of the one that it was made to replace. */
+    /** Changes when the child is paused, or when this attachment takes the name of the one it replaces. */
     Layout.Attachment attachment;
 
     private final Map<Integer, Place> places = new TreeMap<>();
@@ -43,17 +43,21 @@ final class Attached {
     private boolean emptied;
     private long disturbances;
 
-    /** Where it began in a partition, and where it stands. */
+    /** The start position and cursor in a partition. */
     static final class Place {
         final PublishedLog log;
 
-        /** The same partition of the stream that events are appended to: what a rebuild reads in the history was published there. */
+        /**
+         * The same partition of the root stream, where the events that a rebuild reads from the history were published.
+         */
         final PublishedLog history;
 
         final long anchor;
         Cursor cursor;
 
-        /** Whether its owner may remember steps that a crash undid; no step of it is written before it has noticed. */
+        /**
+         * Whether the owner may still cache checkpoints that a crash undid. It cannot checkpoint until it detects this.
+         */
         boolean deceived;
 
         Place(PublishedLog log, PublishedLog history, Cursor cursor) {
@@ -63,12 +67,12 @@ final class Attached {
             this.cursor = cursor;
         }
 
-        /** Where a record is. */
+        /** Returns the log that contains a record. */
         PublishedLog logOf(Entry entry) {
             return entry.position() < log.head() && log.get(entry.position()).equals(entry) ? log : history;
         }
 
-        /** The record of an event that was parked at a position. */
+        /** Returns the record of an event parked at a position. */
         Entry parked(@Nullable EntityRef entity, long version, long position) {
             return position < log.head()
                     ? log.get(position)
@@ -79,10 +83,10 @@ final class Attached {
         }
     }
 
-    /** An event whose effect was committed with a step, to another stream or in the database. */
+    /** An event whose effect (forwarding or a database write) was committed with a checkpoint. */
     record Done(int partition, long step, Entry entry, OptionalInt passedTo) {}
 
-    /** What became of an entity's events: by version, with the number of disturbances there had been or the position. */
+    /** The outcomes of an entity's events by version, each with the disturbance count or the position. */
     static final class Story {
         int partition;
 
@@ -91,7 +95,10 @@ final class Attached {
 
         long gate;
 
-        /** What an owner noted who heard late that the attachment was over; whoever came after may have known by then. */
+        /**
+         * The version recorded by an owner that learned late that the attachment had ended. The successor may or may
+         * not have seen it.
+         */
         long noted;
 
         final NavigableMap<Long, Long> acknowledged = new TreeMap<>();
@@ -100,7 +107,7 @@ final class Attached {
         final Set<Long> discarded = new TreeSet<>();
         long discardUpTo;
 
-        /** The highest version that was ever acknowledged, whatever a crash has undone since. */
+        /** The highest version ever acknowledged, even if a crash undid the acknowledgement. */
         long reached;
 
         boolean wasParked;
@@ -140,12 +147,12 @@ final class Attached {
         over = true;
     }
 
-    /** A crash has undone its end. */
+    /** Reactivates the attachment after a crash undid its end. */
     void revive() {
         over = false;
     }
 
-    /** Its rebuild was called off: it may lack any of what is before its beginning. */
+    /** Marks the rebuild as cancelled. The store may lack any event before the start position. */
     void callOff() {
         calledOff = true;
     }
@@ -154,7 +161,7 @@ final class Attached {
         return calledOff;
     }
 
-    /** A node says that it has emptied its store, perhaps too late. */
+    /** Records that a node reported resetting the store, possibly too late. */
     void empty() {
         emptied = true;
     }
@@ -163,12 +170,12 @@ final class Attached {
         return emptied;
     }
 
-    /** Whether all of it is to be done again. */
+    /** Returns whether the rebuild repeats all side effects. */
     boolean isToldAnew() {
         return filling.filter(Layout.Rebuilding::effects).isPresent();
     }
 
-    /** Whether it was made to be filled from the history. */
+    /** Returns whether the attachment was created for a backfill from the history. */
     boolean isFilled() {
         return filling.isPresent();
     }
@@ -177,7 +184,7 @@ final class Attached {
         done.add(what);
     }
 
-    /** Takes back what steps behind one did in a partition; the latest first. */
+    /** Undoes the effects of a partition's checkpoints after {@code step}, latest first. */
     List<Done> undo(int partition, long step) {
         List<Done> undone = new ArrayList<>(done.stream()
                 .filter(one -> one.partition() == partition && one.step() > step)
@@ -194,7 +201,7 @@ final class Attached {
         disturbed();
     }
 
-    /** Something happened after which deliveries may come again. */
+    /** Records a disturbance that permits redelivery. */
     void disturbed() {
         disturbances++;
     }
@@ -203,12 +210,12 @@ final class Attached {
         return disturbances;
     }
 
-    /** Whether it stands at the head of every partition. */
+    /** Returns whether every cursor is at the head of its partition. */
     boolean isCaughtUp() {
         return places.values().stream().allMatch(place -> place.cursor.position() == place.log.head());
     }
 
-    /** Whether a record needs no delivery any more, or never did; parked is not settled. */
+    /** Returns whether a record needs no further delivery. A parked record is not settled. */
     boolean isSettled(PublishedLog log, Entry entry) {
         Story story = story(entry.entityNo());
         return !child.wants(entry.type())
@@ -222,13 +229,13 @@ final class Attached {
         before = isFilled() && !isToldAnew() ? other : null;
     }
 
-    /** Whether the child had been delivered an event before its store was made again. */
+    /** Returns whether the child received an event before its store was rebuilt. */
     boolean hadBefore(Entry entry) {
         Attached known = before;
         return known != null && (known.story(entry.entityNo()).gate >= entry.version() || known.hadBefore(entry));
     }
 
-    /** Whether it may have heard of that. */
+    /** Returns whether the child may know of a delivery made before the rebuild. */
     boolean mayHaveHadBefore(Entry entry) {
         Attached known = before;
         return known != null
@@ -239,7 +246,7 @@ final class Attached {
         return story(entry.entityNo()).parked.containsKey(entry.version());
     }
 
-    /** People asked to discard what is parked of an entity, or of all, by now. */
+    /** Records a request to discard the currently parked events of an entity, or of all entities. */
     void mayDiscard(Optional<EntityRef> entity) {
         for (Story story : stories.values()) {
             if (!story.parked.isEmpty() && (entity.isEmpty() || entity.equals(Optional.ofNullable(story.entity)))) {
@@ -248,12 +255,12 @@ final class Attached {
         }
     }
 
-    /** What a step adds to the counts. */
+    /** Returns the increase in the counts at a checkpoint. */
     static Counts added(Advance step) {
         return step.to().counts().minus(step.from().counts());
     }
 
-    /** How many parked events of a partition the cursor has passed. */
+    /** Counts a partition's parked events that are behind the cursor. */
     long parkedBehind(int partition, long position) {
         long behind = 0;
         for (Story story : stories.values()) {

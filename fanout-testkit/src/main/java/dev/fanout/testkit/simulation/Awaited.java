@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * What was committed and is not published: for each stream and entity, in the order in which it has to come. Within an entity
- * that is version order, and the order of the commits, since the entity's lock is held to their ends.
+ * Tracks committed, unpublished events per stream and entity, in the required publication order. Within an entity,
+ * version order equals commit order, because the entity lock is held until commit.
  */
 final class Awaited {
 
@@ -53,20 +53,20 @@ final class Awaited {
         }
     }
 
-    /** Takes back a publication that a crash undid; the latest first. */
+    /** Reverts a publication that a crash undid. Call for the latest first. */
     void unpublished(int stream, PublishedLog.Entry entry) {
         of(stream, entry.entity()).addFirst(new Row(entry.id(), entry.version()));
         count++;
     }
 
-    /** Takes back what was passed on by a step that a crash undid; the latest first. */
+    /** Reverts a forwarded event whose checkpoint a crash undid. Call for the latest first. */
     void uncommitted(int stream, PublishedLog.Entry entry) {
         if (of(stream, entry.entity()).removeLastOccurrence(new Row(entry.id(), entry.version()))) {
             count--;
         }
     }
 
-    /** Whether an event was published once: if it is not now, a crash undid that. */
+    /** Returns whether an event was ever published, even if a crash undid the publication. */
     boolean wasPublished(int stream, UUID id) {
         return published.contains(new Published(stream, id));
     }

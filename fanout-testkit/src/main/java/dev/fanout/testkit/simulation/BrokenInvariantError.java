@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-/** A seed that breaks an invariant. The message says which, what was seen, under which options, and how to see it again. */
+/**
+ * Thrown when a simulation violates an invariant. The message gives the invariant, the observation, the options and the
+ * command that reproduces the failure.
+ */
 public final class BrokenInvariantError extends AssertionError {
 
     private static final long serialVersionUID = 1;
@@ -24,7 +27,7 @@ public final class BrokenInvariantError extends AssertionError {
     }
 
     /**
-     * Returns what was broken.
+     * Returns the violated invariant.
      *
      * @return the invariant
      */
@@ -33,7 +36,7 @@ public final class BrokenInvariantError extends AssertionError {
     }
 
     /**
-     * Returns what breaks it again.
+     * Returns the seed that reproduces the failure.
      *
      * @return the seed
      */

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A child that a simulation may have: what the model needs to know of it, apart from what the engine is told. */
+/** Describes a simulated child for the model, independently of its declaration to the engine. */
 record Child(
         String name,
         String stream,
@@ -22,12 +22,12 @@ record Child(
     static final String COPIES = "copies";
     static final String COPIER = "copier";
 
-    /** The type that a filtering child wants. */
+    /** The event type that filtering children accept. */
     static final String EVEN = "changed.even";
 
     static final String ODD = "changed.odd";
 
-    /** One of each kind. */
+    /** A child of each kind. */
     static final List<Child> ALL = List.of(
             of("search", ASSETS, Kind.PLAIN),
             of("table", ASSETS, Kind.TRANSACTIONAL),
@@ -44,10 +44,10 @@ record Child(
             of("sales", ORDERS, Kind.PLAIN).beginning(),
             of("ledger", ORDERS, Kind.TRANSACTIONAL));
 
-    /** Not drawn with the others: {@link Use#QUEUES} brings it. */
+    /** Added by {@link Use#QUEUES} instead of being selected at random. */
     static final Child LINES = of("lines", ASSETS, Kind.QUEUE).beginning();
 
-    /** Not drawn with the others: {@link Use#TOTALS} brings it. */
+    /** Added by {@link Use#TOTALS} instead of being selected at random. */
     static final Child TOTALS = of("totals", ASSETS, Kind.TRANSACTIONAL).beginning();
 
     static Child named(String name) {
@@ -61,12 +61,12 @@ record Child(
         return !evenOnly || type.equals(EVEN);
     }
 
-    /** The stream that its events are appended to. */
+    /** Returns the stream to which the child's events are originally appended. */
     String root() {
         return stream.equals(COPIES) ? ASSETS : stream;
     }
 
-    /** Whether it has a store that can be emptied. */
+    /** Returns whether the child has a store that can be reset. */
     boolean isProjection() {
         return kind != Kind.STREAM && kind != Kind.QUEUE;
     }

@@ -7,7 +7,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.function.LongSupplier;
 
-/** The database's clock: virtual time, and whatever somebody set it to. */
+/** The database clock: virtual time plus an adjustable offset. */
 final class Clock extends java.time.Clock {
 
     private static final Instant BEGINNING = Instant.parse("2026-01-01T00:00:00Z");
@@ -27,7 +27,9 @@ final class Clock extends java.time.Clock {
         return now;
     }
 
-    /** The latest time that was ever read: what was due then may be delivered, wherever the clock has been set since. */
+    /**
+     * Returns the latest time ever read. Records due by then may be delivered even if the clock has since stepped back.
+     */
     Instant latest() {
         return latest;
     }
@@ -36,7 +38,7 @@ final class Clock extends java.time.Clock {
         offset = offset.plus(by);
     }
 
-    /** Sets it right: no earlier than it ever was. */
+    /** Advances the clock to the latest time ever read, if it is behind. */
     void mend() {
         Instant now = instant();
         if (now.isBefore(latest)) {

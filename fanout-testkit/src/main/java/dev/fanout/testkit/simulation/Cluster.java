@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** The nodes, as they come and go, and one process that only appends and lives for as long as the run. */
+/** Manages the nodes, and an append-only process that lasts for the whole run. */
 final class Cluster {
 
     private final World world;
@@ -24,7 +24,7 @@ final class Cluster {
         this.api = new Node(world, "api", world.options().lease(), all(), change);
     }
 
-    /** All children that the run has. */
+    /** Returns all children of the run. */
     List<Child> all() {
         return world.options().children().stream().map(Child::named).toList();
     }
@@ -42,12 +42,12 @@ final class Cluster {
         node.fanout().start();
     }
 
-    /** The process that only appends. */
+    /** Returns the append-only process. */
     Node api() {
         return api;
     }
 
-    /** One of those that are alive, running or standing still. */
+    /** Returns a random live node, which may be paused. */
     Optional<Node> any() {
         List<Node> alive = alive();
         return alive.isEmpty()
@@ -59,7 +59,7 @@ final class Cluster {
         return nodes.stream().filter(Node::isAlive).toList();
     }
 
-    /** Closes a node in order, if none of its calls is on the stack. Returns whether it was closed. */
+    /** Closes a node gracefully unless it has a call on the stack. Returns whether it was closed. */
     boolean close(Node node) {
         if (node.process().isInCall() || node.process().isStopped() || !node.isAlive()) {
             return false;
@@ -71,10 +71,10 @@ final class Cluster {
         return true;
     }
 
-    /** A lease that names a node that is gone is free. */
+    /** Checks that a closed node left nothing behind. A lease that names a removed node counts as free. */
     private void checkNothingRemains(Node node) {
         world.database().connect(api.process()).leases().survey().nodes().stream()
-                // one that joined and never heard of it is not known to itself
+                // a node whose join response was lost does not know of that registration
                 .filter(one -> one.name().equals(node.toString()) && one.heartbeat() > 0)
                 .forEach(one -> world.broken(Invariant.NOTHING_REMAINS, node + " is still a node: " + one));
         if (node.process().isInCall()) {
@@ -82,7 +82,7 @@ final class Cluster {
         }
     }
 
-    /** Resumes who stands still, and fills up what is missing with nodes that know everything. */
+    /** Resumes paused nodes and replaces missing ones with nodes that declare every child. */
     void heal() {
         nodes.stream().filter(node -> node.process().isStopped()).forEach(node -> {
             while (node.process().isStopped()) {

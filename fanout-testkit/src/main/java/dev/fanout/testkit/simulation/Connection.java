@@ -9,7 +9,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Supplier;
 
-/** What a node reaches the database by: each call may fail before or after it took effect, or find the process stopped. */
+/** A node's simulated database connection. Each call can fail before or after taking effect, or stall the process. */
 final class Connection {
 
     private final World world;
@@ -22,7 +22,7 @@ final class Connection {
         this.process = process;
     }
 
-    /** Can't be made for a while. */
+    /** Makes the database unreachable for the given time. */
     void breakFor(Duration time) {
         downUntil = world.now() + time.toNanos();
     }
@@ -86,7 +86,10 @@ final class Connection {
         requireUp();
     }
 
-    /** MUST NOT be in a transaction with locks: who waits for them would wait for ever on this one thread. */
+    /**
+     * Occasionally stalls the process. MUST NOT stall while holding locks: a waiter would block the only thread
+     * forever.
+     */
     private void stall() {
         boolean locked = !open.isEmpty() && open.stream().anyMatch(tx -> tx.id().isPresent());
         if (!locked && world.chance(Fault.STALLS, 0.0015)) {

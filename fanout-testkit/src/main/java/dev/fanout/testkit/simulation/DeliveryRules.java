@@ -8,8 +8,8 @@ import dev.fanout.testkit.simulation.PublishedLog.Entry;
 import java.util.List;
 
 /**
- * What must hold when a projection is called. A call for an attachment that is over is nobody's any more. A stale owner may
- * still be in the midst of a slab, so order and repeats are judged only while the caller owns the partition.
+ * Checks the invariants of projection calls. Ignores calls for ended attachments. A stale owner may still be in the
+ * middle of a batch, so order and duplicates are checked only while the caller owns the partition.
  */
 final class DeliveryRules {
 
@@ -23,7 +23,7 @@ final class DeliveryRules {
         this.clock = clock;
     }
 
-    /** A call begins. */
+    /** Checks the start of a call. */
     void delivering(Attached to, Lease lease, Entry entry, boolean replayed) {
         if (to.isOver()) {
             return;
@@ -35,7 +35,7 @@ final class DeliveryRules {
         if (!to.child.wants(entry.type())) {
             verdict.broken(Invariant.FILTER, to + " was handed " + entry + " of type " + entry.type());
         }
-        // what the log has lost only the history still has, which does not know when it was published
+        // a record deleted from the log comes from the history, which has no publication time
         boolean isLost = place.logOf(entry).isRemoved(entry.position());
         if (!isLost && entry.at().plus(to.child.delay()).isAfter(clock.latest())) {
             verdict.broken(Invariant.DELAY, to + " was handed " + entry + ", which is not due yet");
@@ -52,8 +52,9 @@ final class DeliveryRules {
     }
 
     /**
-     * What can't be taken back is done once: a child had been delivered what is before its rebuild, and behind that only what had passed its
-     * cursor. All is a replay to a copy that does not serve yet, and what was removed comes from the history.
+     * Checks the replay flag, which keeps irreversible effects from repeating. The child has received the events before
+     * its rebuild's start, and later ones only if delivered ahead of its cursor. Every event is a replay for a
+     * generation that is not serving yet. Deleted records come from the history.
      */
     private void replay(Attached to, Place place, Entry entry, boolean replayed) {
         boolean had = to.hadBefore(entry);
@@ -68,14 +69,17 @@ final class DeliveryRules {
         }
     }
 
-    /** Within a transaction it is judged when that is committed: until then nothing is read of what others committed since. */
+    /**
+     * Checks version order. Transactional deliveries are checked at commit, because until then they do not see other
+     * transactions' later commits.
+     */
     void order(Attached to, PublishedLog log, Entry entry) {
         Story story = to.story(entry.entityNo());
         if (entry.version() <= story.gate) {
             verdict.broken(
                     Invariant.VERSIONS_GROW, to + " was handed " + entry + " although v" + story.gate + " was applied");
         }
-        // what was before comes from the history
+        // earlier events come from the history
         long anchor = to.isFilled() && !to.isCalledOff() ? 0 : to.place(log.partition()).anchor;
         List<Entry> of = log.of(entry.entity());
         for (int i = entry.nth() - 1; i >= 0 && of.get(i).position() >= anchor; i--) {
@@ -99,8 +103,8 @@ final class DeliveryRules {
     }
 
     /**
-     * A record may be passed if it is gone, and only by the cursor, which counts the loss. Were a later event delivered ahead of it, a next owner who
-     * still has the record in memory would take it for a repeat.
+     * Checks that a skipped record was deleted and that the cursor, which counts the loss, is what skips it. If a later
+     * event were delivered ahead of it, a new owner that still caches the record would treat it as a duplicate.
      */
     private void requireGone(Attached to, PublishedLog log, Entry gone, Entry entry) {
         if (!log.isRemoved(gone.position())) {
@@ -124,7 +128,9 @@ final class DeliveryRules {
         }
     }
 
-    /** How much has happened after which a delivery may come again; what a stale owner delivered always may. */
+    /**
+     * Counts the incidents that permit redelivery. Returns -1 for a stale owner, whose deliveries may always repeat.
+     */
     long causes(Attached to, Lease lease) {
         return owners.holds(lease) ? to.disturbances() + owners.times(lease.resource()) : -1;
     }

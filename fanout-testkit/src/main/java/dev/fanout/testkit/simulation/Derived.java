@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/** The derived stores outside of the database: of each copy and entity, the versions that took effect since it was emptied. */
+/** Simulates external derived stores: the versions applied since the last reset, per generation and entity. */
 final class Derived {
 
     private final Map<Copy, Map<EntityRef, NavigableSet<Long>>> copies = new HashMap<>();
@@ -21,7 +21,7 @@ final class Derived {
                 .add(event.version());
     }
 
-    /** Empties or drops a copy. */
+    /** Resets or drops a generation. */
     void clear(Child child, int generation) {
         copies.remove(new Copy(child.name(), generation));
     }

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The rows that transactional children write, one for each entity: the versions that had an effect, as they had it. */
+/** Tracks the rows that transactional children write. Each entity's row lists its versions in the order applied. */
 final class Effects {
 
     private final MemoryDatabase database;
@@ -34,12 +34,12 @@ final class Effects {
         return effects + " " + entry.version();
     }
 
-    /** An effect was committed. */
+    /** Records a committed effect. */
     void committed(Child child, Entry entry) {
         rows.merge(row(child, entry), with("", entry), String::concat);
     }
 
-    /** The rows of a child are emptied in a transaction that commits at once. */
+    /** Clears a child's rows in a transaction that commits immediately. */
     void empty(Child child, MemoryTransaction tx) {
         rows.replaceAll((row, effects) -> {
             if (!row.startsWith(prefix(child))) {
@@ -50,7 +50,7 @@ final class Effects {
         });
     }
 
-    /** Of which entities a child has got anything. */
+    /** Returns the entities for which a child has applied any event. */
     List<EntityRef> entities(Child child) {
         return rows.keySet().stream()
                 .filter(row -> row.startsWith(prefix(child)))
@@ -59,7 +59,7 @@ final class Effects {
                 .toList();
     }
 
-    /** Which versions of an entity have had an effect. */
+    /** Returns the applied versions of an entity. */
     List<Long> versions(Child child, EntityRef entity) {
         return Stream.of(database.row(prefix(child) + entity).orElse("").split(" ", -1))
                 .filter(version -> !version.isEmpty())
@@ -78,7 +78,7 @@ final class Effects {
         }
     }
 
-    /** A crash took the last ones back; what is left must be what was before. */
+    /** Checks that each row after a crash is a prefix of its earlier value. */
     void crashed() {
         rows.replaceAll((row, effects) -> {
             String stored = database.row(row).orElse("");

@@ -1,52 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-/** What may go wrong in a simulation. Each seed draws its own set of them: a fault that is absent uncovers what it would mask. */
+/**
+ * The faults that a simulation can inject. Each seed selects its own subset, because one fault can mask the bugs that
+ * another exposes.
+ */
 public enum Fault {
-    /** Transactions of the application that stay open for seconds. */
+    /** Application transactions stay open for seconds. */
     LONG_TRANSACTIONS,
-    /** Transactions of the application that are rolled back. */
+    /** Application transactions roll back. */
     ROLLBACKS,
-    /** Processes that end at any moment, in the middle of a step too, and others in their place. */
+    /** Processes are killed at any time, including during a worker step, and replaced. */
     KILLS,
-    /** Processes that stand still for up to a multiple of the lease, between two steps. */
+    /** Processes pause between worker steps for up to several lease lengths. */
     PAUSES,
-    /** Processes that stand still so long within a call of the store or of a projection. */
+    /** Processes pause for up to several lease lengths inside a store or projection call. */
     STALLS,
-    /** Notifications that nobody gets. */
+    /** Notifications are lost. */
     LOST_WAKES,
-    /** Notifications that come twice, or late. */
+    /** Notifications are duplicated or delayed. */
     REPEATED_WAKES,
-    /** Listening connections that break. */
+    /** LISTEN connections are lost. */
     DISCONNECTIONS,
-    /** A database that a process can't reach, for one call or for seconds. */
+    /** A process cannot reach the database, for a single call or for seconds. */
     OUTAGES,
-    /** Commits that happened and whose answer was lost. */
+    /** Commits succeed but their responses are lost. */
     UNKNOWN_OUTCOMES,
-    /** A crash of the database that loses the last commits that did not wait for the disk. */
+    /** The database crashes and loses the latest asynchronous commits. */
     CRASHES,
-    /** A database clock that steps, forward and back. */
+    /** The database clock steps forward and backward. */
     CLOCK_JUMPS,
-    /** Projections that take their time. */
+    /** Projections are slow. */
     SLOW_CHILDREN,
-    /** Projections that throw, for one event or a whole slab, and succeed the next time. */
+    /** Projections throw for an event or a whole batch, and succeed on retry. */
     FAILING_CHILDREN,
-    /** Projections that answer retry, park or skip. */
+    /** Projections return retry, park or skip. */
     ANSWERS,
-    /** Events that a child can never apply. */
+    /** Some events always fail in a child. */
     POISON,
-    /** Derived stores that are down for a while. */
+    /** External stores are temporarily unavailable. */
     FOREIGN_OUTAGES,
-    /** People who requeue and discard what is parked. */
+    /** Operators requeue and discard parked events. */
     REQUEUES,
-    /** Children that are detached and attached again. */
+    /** Children are detached and reattached. */
     ATTACHMENTS,
-    /** Children that stand still for a while. */
+    /** Children are temporarily paused. */
     STANDSTILLS,
-    /** Processes that are closed and replaced by others that lack a child. */
+    /** Processes are closed and replaced by processes that lack a child. */
     DEPLOYMENTS,
-    /** Streams that keep their records for seconds. */
+    /** Streams retain their records for only seconds. */
     RETENTION,
-    /** Records that vanish from the log. */
+    /** Records are deleted from the log. */
     HOLES
 }

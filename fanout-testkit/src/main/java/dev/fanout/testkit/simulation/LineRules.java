@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What must hold of the items that consumers have in their hands: whose they are, who has them, in which order they are handed out,
- * and that none comes again once it is acknowledged.
+ * Checks claimed queue items: their instance, their claimant, their delivery order, and that no acknowledged item is
+ * redelivered.
  */
 final class LineRules {
 
@@ -34,7 +34,7 @@ final class LineRules {
         }
     }
 
-    /** An instance's line: what is done of it, and until when what is in flight is somebody's, by the database's clock. */
+    /** An instance queue's completed items, and the lease expiry of its in-flight items by the database clock. */
     private record Line(InstanceSpec spec, Set<Item> done, Map<Item, Instant> flights) {
 
         @Override
@@ -49,18 +49,18 @@ final class LineRules {
         this.clock = clock;
     }
 
-    /** An instance is there. */
+    /** Records a registered instance. */
     void registered(long no, InstanceSpec spec) {
         lines.putIfAbsent(no, new Line(spec, new HashSet<>(), new HashMap<>()));
     }
 
-    /** How many items of a line are done. */
+    /** Returns the number of completed items of an instance queue. */
     long done(long no) {
         Line line = lines.get(no);
         return line == null ? 0 : line.done().size();
     }
 
-    /** Items of lines were handed out, after what was overdue had been taken back. */
+    /** Checks newly claimed items, after expired claims have been released. */
     void claimed(List<Long> of, List<Claim> got, Duration lease, Claims claims) {
         Instant now = clock.instant();
         lines.forEach((no, line) -> {
@@ -109,7 +109,9 @@ final class LineRules {
         return line.spec().filter().passesType(entry.type());
     }
 
-    /** What came before is done, dead, or in the same hands, which go through them in order. */
+    /**
+     * Checks that earlier versions are completed, dead, or claimed by the same consumer, which processes them in order.
+     */
     private void order(Line line, Claim claim, List<Entry> of, Set<Item> together, Claims claims) {
         for (Entry before : of) {
             Item item = new Item(before.entityNo(), before.version());
@@ -127,7 +129,7 @@ final class LineRules {
                 .anyMatch(dead -> Item.of(dead.claim()).equals(item));
     }
 
-    /** Items are done, but for those that were not the caller's any more. */
+    /** Marks items as completed, except those whose claims were lost. */
     void acknowledged(List<Claim> asked, List<Claim> lost) {
         for (Claim claim : asked) {
             Line line = lines.get(claim.line());
@@ -140,7 +142,7 @@ final class LineRules {
         }
     }
 
-    /** Items were given back, or are kept for longer. */
+    /** Records that items were released or their leases extended. */
     void held(List<Claim> asked, List<Claim> lost, Holding how) {
         for (Claim claim : asked) {
             Line line = lines.get(claim.line());
@@ -153,7 +155,7 @@ final class LineRules {
         }
     }
 
-    /** Claims need not survive a crash; what was acknowledged does. */
+    /** Clears in-flight claims, which need not survive a crash. Acknowledgements must survive. */
     void crashed() {
         lines.values().forEach(line -> line.flights().clear());
     }

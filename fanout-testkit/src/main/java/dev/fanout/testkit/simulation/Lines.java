@@ -20,13 +20,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The instances of the queue, and what must have come to them in the end: one that is there before the first event, some that come at
- * any time and start at the beginning, one of them with a filter, and one whose line is soon full and then gets more room; the same for
- * each tenant.
+ * Registers queue instances and checks what they have received at the end of the run. Each tenant has an instance
+ * registered before the first event, several registered at random times that start from the beginning (one with a
+ * filter), and one whose queue fills quickly and is later enlarged.
  */
 final class Lines {
 
-    /** A filter function of the queue, and one of some instances: it passes all, unless it fails. */
+    /**
+     * The name of a filter function, used by the queue and by some instances, that accepts every event but can fail.
+     */
     static final String FICKLE = "fickle";
 
     private static final Duration BOUND = Duration.ofMinutes(5);
@@ -38,13 +40,13 @@ final class Lines {
     private final Store<MemoryTransaction> store;
     private final Map<Long, InstanceSpec> instances = new TreeMap<>();
 
-    /** Sees the lines as they are, without faults. */
+    /** Uses a store without fault injection. */
     Lines(World world, Store<MemoryTransaction> store) {
         this.world = world;
         this.store = store;
     }
 
-    /** Before any node runs; nothing, where there is no queue. */
+    /** Sets up the instances before any node runs. Does nothing if the run has no queue. */
     void begin() {
         if (world.options().has(Use.QUEUES)) {
             world.tenants().forEach(this::begin);
@@ -64,7 +66,10 @@ final class Lines {
         }
     }
 
-    /** Until it succeeds: the database may be down, and the queue detached. Who comes later than meant misses nothing. */
+    /**
+     * Retries registration until it succeeds, because the database may be down or the queue detached. A late instance
+     * misses no events.
+     */
     private void register(InstanceSpec instance) {
         try {
             Registration registration = new Registration(instance, null);
@@ -85,7 +90,7 @@ final class Lines {
         world.later(Duration.ofMillis(300), () -> register(instance.fromBeginning()));
     }
 
-    /** When nothing goes wrong any more: there is room for all, and all that was published has come to every instance. */
+    /** After faults stop, lifts the size limit and checks that every instance has received all published events. */
     void end() {
         if (!world.options().has(Use.QUEUES)) {
             return;
@@ -119,7 +124,7 @@ final class Lines {
                 .unpark(Child.LINES.name(), instance.tenant(), instance.id(), Optional.empty(), Wish.REQUEUE);
     }
 
-    /** How many events have not come to each instance, below zero where one has come twice. */
+    /** Counts each instance's missing events. A negative count indicates duplicates. */
     private Map<String, Long> missing() {
         Map<String, Long> missing = new TreeMap<>();
         instances.forEach((no, instance) -> {
@@ -138,7 +143,7 @@ final class Lines {
         return world.lines().done(no) + depth.items() + depth.dead();
     }
 
-    /** Each event once, and those of an entity in order: whatever went wrong. */
+    /** Checks that each event is queued once and in entity order, regardless of faults. */
     private void checkOrder(InstanceSpec instance) {
         Map<EntityRef, Long> last = new HashMap<>();
         for (Event event : world.database().waiting(Child.LINES.name(), instance.tenant(), instance.id())) {

@@ -36,8 +36,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must be so, kept apart from the engine: it knows what the application committed, and reads from the store what became of
- * it, at the moment of each write, as far as the write could have changed it.
+ * The reference model, independent of the engine. Records what the application committed and, after each write, checks
+ * the parts of the store that the write could have changed.
  */
 final class Model {
 
@@ -64,9 +64,9 @@ final class Model {
         this.steps = new StepRules(verdict);
     }
 
-    // what the application did
+    // Application commits
 
-    /** A transaction with these appends was committed. */
+    /** Records the appends of a committed transaction. */
     void committed(List<Appended> appends) {
         for (Appended append : appends) {
             for (String stream : new TreeSet<>(append.streams())) {
@@ -77,7 +77,7 @@ final class Model {
         }
     }
 
-    // what became of it
+    // Engine writes
 
     /** Streams or children were declared, attached, detached, paused or resumed. */
     void changed(Store<?> store, Layout layout) {
@@ -102,7 +102,7 @@ final class Model {
             return;
         }
         if (!known.attachment.child().equals(attachment.child())) {
-            // it takes the place of the one that it was made to replace, or a crash has undone that
+            // it replaces its predecessor, or a crash has undone the replacement
             owners.raised(known.attachment.child(), known.places().size());
             owners.raised(attachment.child(), known.places().size());
             known.succeed(current(attachment.child()));
@@ -148,7 +148,10 @@ final class Model {
         attached.put(attachment.no(), begun);
     }
 
-    /** Where the child stands; but if it has examined nothing yet, what is not due it never waited for. */
+    /**
+     * Returns the child's position. A child that has not processed any record has not waited for records that are not
+     * due.
+     */
     private long filledFrom(Attached serving, PublishedLog log) {
         Place place = serving.place(log.partition());
         Duration delay = serving.child.delay();
@@ -164,7 +167,7 @@ final class Model {
         owners.raised(one.attachment.child(), one.places().size());
     }
 
-    /** A relay published into partitions. */
+    /** Records a relay's publication to partitions. */
     void published(Lease lease, Collection<StreamPartition> partitions, Log stored) {
         owners.wrote(lease);
         for (StreamPartition at : partitions) {
@@ -182,16 +185,16 @@ final class Model {
         }
     }
 
-    /** Records were removed. */
+    /** Records the deletion of a position range. */
     void removed(StreamPartition at, long from, long to) {
         published.log(at).remove(from, to);
     }
 
-    /** A projection is called. */
+    /** Checks the start of a projection call. */
     void delivering(@Nullable Attached to, Lease lease, Event event) {
         Entry entry = to == null ? null : published.entry(to, event);
         if (to == null || entry == null) {
-            // a node may still have in memory what a crash has undone
+            // a node may still cache a record that a crash undid
             if (to == null || !awaited.wasPublished(to.attachment.stream(), event.id())) {
                 verdict.broken(
                         Invariant.COMMITTED_ONLY,
@@ -204,14 +207,14 @@ final class Model {
         deliveries.delivering(to, lease, entry, event.replayed());
     }
 
-    /** A projection's effect is there. */
+    /** Records that a projection applied an event. */
     void acknowledged(Attached by, Lease lease, Entry entry) {
         Story story = by.story(entry.entityNo());
         story.acknowledged.put(entry.version(), deliveries.causes(by, lease));
         story.reached = Math.max(story.reached, entry.version());
     }
 
-    /** Effects of a transactional delivery were committed with a step. */
+    /** Records the effects that a transactional delivery committed with a checkpoint. */
     void committed(Advance step, Collection<Entry> entries) {
         Attached by = attached.get(step.attachment().no());
         if (by != null) {
@@ -230,7 +233,7 @@ final class Model {
         by.done(new Done(step.partition(), step.to().step(), entry, passedTo));
     }
 
-    /** A step was committed. */
+    /** Checks and records a committed checkpoint. */
     void advanced(Advance step, Store<?> store) {
         owners.wrote(step.lease());
         Attached of = attached.get(step.attachment().no());
@@ -249,10 +252,13 @@ final class Model {
         }
     }
 
-    /** What a queue's gates pass went into lines with the same step; what is in these is looked at in the end. */
+    /**
+     * Records the events that a queue's gates passed, which the same checkpoint enqueued. Queue contents are checked at
+     * the end of the run.
+     */
     private void enqueued(Attached of, Advance step) {
         Place place = of.place(step.partition());
-        // what is requeued is behind the cursor
+        // requeued events are behind the cursor
         long from = step.gates().keySet().stream()
                 .flatMap(entity -> of.story(entity).parked.values().stream())
                 .reduce(place.cursor.position(), Math::min);
@@ -265,7 +271,7 @@ final class Model {
         }
     }
 
-    /** Somebody has told what he had delivered for an attachment that was over. */
+    /** Records the versions that an owner reported as delivered after the attachment ended. */
     void noted(Layout.Attachment attachment, Map<Long, Long> versions) {
         Attached of = attached.get(attachment.no());
         if (of != null) {
@@ -285,7 +291,7 @@ final class Model {
         }
     }
 
-    /** The database crashed, and is there again. */
+    /** Reconciles the model with the database after a crash and restart. */
     void crashed(Store<MemoryTransaction> store) {
         changed(store, store.leases().survey().layout());
         Recovery recovery = new Recovery(store, verdict, awaited);
@@ -296,7 +302,7 @@ final class Model {
         disturbed();
     }
 
-    /** A step was refused: whoever tried it reads everything again. */
+    /** Records a rejected checkpoint, after which the worker reloads its state. */
     void refused(Advance step) {
         Attached of = attached.get(step.attachment().no());
         if (of != null) {
@@ -305,19 +311,19 @@ final class Model {
         }
     }
 
-    /** Connections or memory were lost: anything may be delivered again. */
+    /** Records a loss of connections or memory, after which any event may be redelivered. */
     void disturbed() {
         attached.values().forEach(Attached::disturbed);
     }
 
-    // how it ends
+    // Final checks
 
-    /** Whether all that was committed is published, and examined by every child. */
+    /** Returns whether all committed events are published and processed by every child. */
     boolean isSettled() {
         return awaited.count() == 0 && current().stream().allMatch(Attached::isCaughtUp);
     }
 
-    /** What is missing until it is. */
+    /** Describes what is not yet settled. */
     List<String> missing() {
         List<String> missing = new ArrayList<>();
         if (awaited.count() > 0) {
@@ -334,7 +340,7 @@ final class Model {
         return missing;
     }
 
-    /** The children that are attached. */
+    /** Returns the attached children. */
     List<Attached> current() {
         return attached.values().stream().filter(one -> !one.isOver()).toList();
     }
@@ -351,7 +357,7 @@ final class Model {
         return effects;
     }
 
-    /** The sweep must leave what is in use. */
+    /** Checks that the sweep has kept the cursors in use. */
     void checkCursors(Store<?> store) {
         for (Attached one : current()) {
             for (Map.Entry<Integer, Place> place : one.places().entrySet()) {
@@ -367,14 +373,14 @@ final class Model {
         return attached.get(no);
     }
 
-    /** All attachments of a child from a number on, over or not. */
+    /** Returns a child's attachments numbered {@code no} or higher, including ended ones. */
     List<Attached> since(String child, int no) {
         return attached.values().stream()
                 .filter(one -> one.attachment.no() >= no && one.child.name().equals(child))
                 .toList();
     }
 
-    /** What has become of an entity's events in attachments of a child; nothing, where none was ever published. */
+    /** Returns the outcomes of an entity's events in the given attachments; empty if none was published. */
     List<Story> stories(List<Attached> of, EntityRef entity) {
         return published
                 .numbers(entity)

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 
-/** One process with a real engine, and the handles to break it. */
+/** A simulated process with a real engine and hooks for fault injection. */
 final class Node {
 
     private final World world;
@@ -93,7 +93,7 @@ final class Node {
                 .retentionFloor(Duration.ofSeconds(1))
                 .reconcileInterval(forgetful ? Duration.ofMillis(100) : Duration.ofSeconds(1))
                 .pollInterval(options.patient() ? Duration.ofHours(1) : Duration.ofSeconds(1))
-                .leaseLength(Duration.ofDays(1)) // or a slow heartbeat is refused
+                .leaseLength(Duration.ofDays(1)) // otherwise a long heartbeat interval is rejected
                 .heartbeatInterval(lease.dividedBy(4))
                 .leaseLength(lease)
                 .slabRecords(options.slab())
@@ -106,7 +106,7 @@ final class Node {
                 .undecidedFor(Duration.ofSeconds(10));
     }
 
-    /** The store as it is, without faults. */
+    /** Returns the store without fault injection. */
     Store<MemoryTransaction> store() {
         return raw;
     }
@@ -127,7 +127,7 @@ final class Node {
         return Objects.requireNonNull(fanout);
     }
 
-    /** Those that it knows. */
+    /** Returns the children that this node declares. */
     List<Child> children() {
         return children;
     }
@@ -136,12 +136,12 @@ final class Node {
         return !process.isOver();
     }
 
-    /** Whether it answers: one that is being closed refuses. */
+    /** Returns whether the node accepts calls. A closing node rejects them. */
     boolean isServing() {
         return isAlive() && !closing;
     }
 
-    /** Ends it in order. Returns whether that took no longer than it may. */
+    /** Closes the node gracefully. Returns whether it finished within the timeout. */
     boolean close(Duration timeout) {
         closing = true;
         return fanout().close(timeout);
@@ -151,7 +151,7 @@ final class Node {
         return children.size() == world.options().children().size();
     }
 
-    /** Ends it as SIGKILL does; the database notices that its connections are gone after a while. */
+    /** Kills the process, like SIGKILL. The database detects the lost connections after {@code noticed}. */
     void kill(Duration noticed) {
         process.kill();
         world.later(noticed, raw::close);

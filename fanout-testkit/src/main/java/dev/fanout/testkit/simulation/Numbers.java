@@ -4,7 +4,10 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.Codec;
 import org.jspecify.annotations.Nullable;
 
-/** All payloads and states of a simulation are whole numbers, and it makes too many engines to build a JSON mapper for each. */
+/**
+ * A codec for integers, the only payloads and states in a simulation. Avoids building a JSON mapper for each of the
+ * many engines.
+ */
 final class Numbers implements Codec {
 
     @Override

@@ -12,24 +12,25 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * What a seed decides before anything runs. Half of all faults and kinds of children are absent from any one run (swarm testing:
- * Groce, Zhang, Eide, Chen and Regehr, ISSTA 2012): runs that do a bit of everything are all alike.
+ * The configuration of a simulation, derived from a seed. Each run omits about half of the faults and kinds of
+ * children, because runs that enable everything behave alike (swarm testing: Groce, Zhang, Eide, Chen and Regehr, ISSTA
+ * 2012).
  *
- * @param seed what they are drawn from, and every later choice is
- * @param nodes how many processes run relays and cursors
- * @param partitions how many partitions each stream has
- * @param lanes how many lanes the streams share
- * @param entities how many entities of each type
- * @param twoStreams whether there are two streams that take appends
- * @param children the names of the children, of {@link Child#ALL}
- * @param faults what goes wrong
- * @param chaos how long it goes wrong
- * @param pace the mean time between two transactions of the application
- * @param lease the length of a lease
- * @param slab how many records are handled together
+ * @param seed the source of these options and of every later random choice
+ * @param nodes the number of processes that run relays and cursors
+ * @param partitions the number of partitions per stream
+ * @param lanes the number of lanes that the streams share
+ * @param entities the number of entities of each type
+ * @param twoStreams whether two streams accept appends
+ * @param children the names of the children, from {@link Child#ALL}
+ * @param faults the faults to inject
+ * @param chaos how long faults are injected
+ * @param pace the mean time between application transactions
+ * @param lease the lease length
+ * @param slab the batch size, in records
  * @param wakeMode how appends wake the relay
- * @param patient whether the backstop comes once an hour only: then nothing arrives in time that depends on it
- * @param uses what is done beside appending and delivering; {@link #with} adds the children that it needs
+ * @param patient whether the fallback poll runs only hourly, so that any delivery that depends on it is too late
+ * @param uses the features exercised besides appending and delivering; {@link #with} adds the children they need
  */
 public record Options(
         long seed,
@@ -62,13 +63,13 @@ public record Options(
     }
 
     /**
-     * Draws the options of a seed.
+     * Derives options from a seed.
      *
      * @param seed any number
      * @return the options
      */
     public static Options drawn(long seed) {
-        // neighbouring seeds of Random begin alike: mixed, they have nothing in common
+        // mix the seed, because Random produces similar first values for adjacent seeds
         Random random = new Random((seed + 1) * 0x9e3779b97f4a7c15L);
         Set<Fault> faults = EnumSet.noneOf(Fault.class);
         for (Fault fault : Fault.values()) {
@@ -77,7 +78,7 @@ public record Options(
             }
         }
         if (random.nextInt(3) > 0) {
-            // short retention means many passes: in one of six
+            // short retention causes many passes, so enable it in only one run in six
             faults.remove(Fault.RETENTION);
         }
         boolean twoStreams = random.nextInt(3) == 0;
@@ -101,7 +102,7 @@ public record Options(
                 .with(uses(seed));
     }
 
-    /** From a random source of their own: what else a seed means does not depend on them. */
+    /** Selects the features with a separate random source, so that they do not affect the seed's other options. */
     private static Set<Use> uses(long seed) {
         Random random = new Random((seed + 1) * 0xd1342543de82ef95L);
         Set<Use> drawn = EnumSet.noneOf(Use.class);
@@ -114,10 +115,10 @@ public record Options(
     }
 
     /**
-     * The same, and more is done.
+     * Returns a copy with additional features enabled.
      *
-     * @param more what is done as well
-     * @return other options of the same seed
+     * @param more the features to add
+     * @return new options with the same seed
      */
     public Options with(Set<Use> more) {
         Set<Use> all = EnumSet.noneOf(Use.class);
@@ -148,7 +149,7 @@ public record Options(
                 all);
     }
 
-    /** A stream that keeps its records for seconds has no delayed children. */
+    /** Selects the children. Omits delayed children if records are retained for only seconds. */
     private static List<String> children(Random random, boolean twoStreams, boolean forgetful) {
         List<String> drawn = new ArrayList<>();
         for (Child child : Child.ALL) {
@@ -162,7 +163,7 @@ public record Options(
         return drawn.isEmpty() ? List.of(Child.ALL.get(0).name()) : drawn;
     }
 
-    /** The lease of the process that is started as the nth. */
+    /** Returns the lease length of the nth process started. */
     Duration leaseOf(int nth) {
         return has(Use.LEASES) && nth % 2 == 1 ? lease.multipliedBy(5) : lease;
     }

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** Who may write what: the highest token of each resource, whoever holds it, and when nodes raised their counters. */
+/** Models lease ownership: each resource's highest token and holder, and the times of each node's heartbeats. */
 final class Owners {
 
     private static final long NOBODY = -1;
@@ -22,7 +22,7 @@ final class Owners {
     private final Map<Long, List<Long>> beats = new HashMap<>();
     private final Map<Long, Long> leaseNanos = new HashMap<>();
 
-    /** Leases that had run out when a call returned, and were not renewed since. */
+    /** Leases that had expired when a call returned and have not been renewed since. */
     private final Set<Lease> runOut = new HashSet<>();
 
     private record Holder(long token, long node, long times) {}
@@ -41,14 +41,14 @@ final class Owners {
         runOut.removeIf(lease -> lease.node() == node);
     }
 
-    /** A foreign store is called. */
+    /** Checks the start of a call to an external store. */
     void calling(Lease lease) {
         if (runOut.contains(lease)) {
             verdict.broken(Invariant.SILENCE, lease + " had run out by the end of its last call, and begins another");
         }
     }
 
-    /** That call has returned. */
+    /** Records the end of a call to an external store. */
     void called(Lease lease, long now) {
         if (!isAlive(lease.node(), now + 1)) {
             runOut.add(lease);
@@ -59,7 +59,7 @@ final class Owners {
         beats.remove(node);
     }
 
-    /** A lease was taken by a node that looked around at a moment. */
+    /** Checks a lease takeover by a node that read the leases at {@code lookedAt}. */
     void taken(Lease lease, long lookedAt) {
         Holder before = holder(lease.resource());
         if (lease.token() <= before.token()) {
@@ -71,7 +71,10 @@ final class Owners {
         holders.put(lease.resource(), new Holder(lease.token(), lease.node(), before.times() + 1));
     }
 
-    /** A beat of the very moment may have come after the look. */
+    /**
+     * Returns whether a node was alive at a time. Ignores a heartbeat at that exact time, which may have followed the
+     * read.
+     */
     private boolean isAlive(long node, long at) {
         long lease = leaseNanos.getOrDefault(node, 0L);
         return beats.getOrDefault(node, List.of()).stream().anyMatch(beat -> beat < at && at - beat < lease);
@@ -85,8 +88,8 @@ final class Owners {
     }
 
     /**
-     * An attachment ended: nobody owns its partitions any more. Tokens may begin anew, since the sweep removes the leases of
-     * children that are detached; a writer of the old attachment is told by that.
+     * Clears the partition owners of an ended attachment. Tokens may restart, because the sweep deletes the leases of
+     * detached children; a stale writer is then recognised by its old attachment.
      */
     void raised(String child, int partitions) {
         for (int partition = 0; partition < partitions; partition++) {
@@ -96,7 +99,7 @@ final class Owners {
         }
     }
 
-    /** A write under a lease was committed. */
+    /** Checks a write committed under a lease. */
     void wrote(Lease lease) {
         Holder known = holder(lease.resource());
         boolean anothers = known.node() != NOBODY && known.node() != lease.node();
@@ -110,12 +113,12 @@ final class Owners {
         return known.token() == lease.token() && known.node() == lease.node();
     }
 
-    /** How often a resource changed hands. */
+    /** Returns how often a resource changed owner. */
     long times(String resource) {
         return holder(resource).times();
     }
 
-    /** What a crash left: a lease that was taken a moment before may never have been. */
+    /** Adopts the leases that survived a crash, which can undo a recent takeover. */
     void restored(List<Held> stored) {
         Map<String, Held> left = new HashMap<>();
         stored.forEach(held -> left.put(held.resource(), held));

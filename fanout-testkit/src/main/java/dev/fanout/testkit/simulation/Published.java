@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What has been published, as the model has seen it: streams, their logs, and where each entity's events are. */
+/** The model of published data: streams, their logs, and the partition of each entity. */
 final class Published {
 
     private final Verdict verdict;
@@ -25,7 +25,7 @@ final class Published {
     private final Map<Home, PublishedLog> homes = new HashMap<>();
     private final Map<Long, EntityRef> names = new HashMap<>();
 
-    /** An entity's partition of a stream. */
+    /** The key for finding an entity's partition in a stream. */
     private record Home(int stream, EntityRef entity) {}
 
     Published(Verdict verdict) {
@@ -41,14 +41,14 @@ final class Published {
         homes.put(new Home(stream, entry.entity()), log);
     }
 
-    /** The numbers under which an entity is known. */
+    /** Returns the numbers assigned to an entity. */
     Stream<Long> numbers(EntityRef entity) {
         return names.entrySet().stream()
                 .filter(name -> name.getValue().equals(entity))
                 .map(Map.Entry::getKey);
     }
 
-    /** In which partition of a stream an entity's events are; 0 if none was ever published there. */
+    /** Returns an entity's partition in a stream, or 0 if it has no published events there. */
     int partition(String stream, EntityRef entity) {
         PublishedLog home = homes.get(new Home(no(stream), entity));
         return home == null ? 0 : home.partition();
@@ -67,14 +67,14 @@ final class Published {
                 .orElse(0);
     }
 
-    /** In which partition of its stream a child gets an event; 0 if it was never published there. */
+    /** Returns the partition in which a child receives an event, or 0 if the event was never published. */
     int partition(Child child, Event event) {
         PublishedLog home = homes.get(new Home(no(child.stream()), event.entity()));
         PublishedLog root = homes.get(new Home(no(child.root()), event.entity()));
         return home != null ? home.partition() : root == null ? 0 : root.partition();
     }
 
-    /** The record of an event: the one that is not passed yet, where it was published again. */
+    /** Returns an event's record. If the event was published more than once, prefers the record not yet passed. */
     @Nullable
     Entry entry(Attached to, Event event) {
         PublishedLog log = home(to, event);
@@ -82,7 +82,10 @@ final class Published {
         return published == null && to.isFilled() ? ofHistory(to, event) : published;
     }
 
-    /** A rebuild also brings what went by while its stream had no parent. */
+    /**
+     * Finds an event in the root stream. A rebuild also delivers events published while the child's stream had no
+     * parent.
+     */
     @Nullable
     private Entry ofHistory(Attached to, Event event) {
         PublishedLog root = homes.get(new Home(no(to.child.root()), event.entity()));
@@ -113,7 +116,7 @@ final class Published {
         return homes.get(new Home(to.attachment.stream(), event.entity()));
     }
 
-    /** How much was published that an instance wants where its queue gets its events from. */
+    /** Counts the records in a queue's stream that match an instance. */
     long count(Child child, InstanceSpec instance) {
         return logs.entrySet().stream()
                 .filter(log -> log.getKey().stream() == no(child.stream()))
@@ -121,12 +124,12 @@ final class Published {
                 .sum();
     }
 
-    /** An entity by its number, if any event of it was published. */
+    /** Returns the entity with this number, if any of its events was published. */
     Optional<EntityRef> entity(long no) {
         return Optional.ofNullable(names.get(no));
     }
 
-    /** What was published of an entity in the stream that it is appended to, and is still there. */
+    /** Returns an entity's retained records in the root stream. */
     List<Entry> of(Child child, EntityRef entity) {
         PublishedLog home = homes.get(new Home(no(child.root()), entity));
         return home == null
@@ -144,7 +147,7 @@ final class Published {
         return streams.values();
     }
 
-    /** How many records were published. */
+    /** Returns the number of published records. */
     long records() {
         return logs.values().stream().mapToLong(PublishedLog::head).sum();
     }

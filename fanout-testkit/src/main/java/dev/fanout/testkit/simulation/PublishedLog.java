@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/** One partition as the model knows it: every record that was ever published, also those that were removed since. */
+/** The model of a partition: every record ever published, including those since deleted. */
 final class PublishedLog {
 
     private final StreamPartition at;
@@ -25,7 +25,7 @@ final class PublishedLog {
     private final BitSet removed = new BitSet();
     private long first;
 
-    /** A record; {@code nth} of its entity in this partition. */
+    /** A record. {@code nth} is its index among its entity's records in this partition. */
     record Entry(
             long position, Instant at, long entityNo, int nth, UUID id, EntityRef entity, long version, String type) {
 
@@ -40,7 +40,7 @@ final class PublishedLog {
         this.verdict = verdict;
     }
 
-    /** Takes in the next record. */
+    /** Checks and adds the next record. */
     Entry add(LogRecord record) {
         if (record.position() != head()) {
             verdict.broken(
@@ -65,7 +65,7 @@ final class PublishedLog {
         return entry;
     }
 
-    /** Forgets the records from a position on, as a crash does; returns them. */
+    /** Removes and returns the records from a position onward, as a crash does. */
     List<Entry> truncate(long head) {
         List<Entry> gone = new ArrayList<>(entries.subList((int) head, entries.size()));
         entries.subList((int) head, entries.size()).clear();
@@ -75,7 +75,7 @@ final class PublishedLog {
         return gone;
     }
 
-    /** Sets which records are there. */
+    /** Marks all records other than the given positions as deleted. */
     void keepOnly(Set<Long> positions) {
         removed.clear();
         for (int position = 0; position < head(); position++) {
@@ -92,7 +92,7 @@ final class PublishedLog {
         return entries.size();
     }
 
-    /** How many records an instance of a queue wants. */
+    /** Counts the records that match a queue instance. */
     long count(InstanceSpec instance) {
         return byEntity.entrySet().stream()
                 .filter(of -> of.getKey().tenant().equals(instance.tenant()))
@@ -101,12 +101,14 @@ final class PublishedLog {
                 .count();
     }
 
-    /** The oldest position that may be kept. */
+    /** Returns the oldest position that may still be retained. */
     long first() {
         return first;
     }
 
-    /** The position of the first record that is kept and was published after a moment; the head if there is none. */
+    /**
+     * Returns the position of the first retained record published after {@code moment}, or the head if there is none.
+     */
     long due(Instant moment) {
         long at = first;
         while (at < head() && (isRemoved(at) || !get(at).at().isAfter(moment))) {
@@ -128,17 +130,20 @@ final class PublishedLog {
         first = removed.nextClearBit((int) first);
     }
 
-    /** Those of an entity, oldest first. */
+    /** Returns an entity's records, oldest first. */
     List<Entry> of(EntityRef entity) {
         return byEntity.getOrDefault(entity, List.of());
     }
 
-    /** Those of one event, oldest first: a stream child may pass it on more than once. */
+    /** Returns an event's records, oldest first. A stream child may forward an event more than once. */
     List<Entry> copiesOf(UUID id) {
         return byId.getOrDefault(id, List.of());
     }
 
-    /** Whether the entity was as far before: a stream child that was attached anew passed it on again. */
+    /**
+     * Returns whether the entity had already reached this version, as when a reattached stream child forwards an event
+     * again.
+     */
     boolean isRepeat(Entry entry) {
         List<Entry> of = of(entry.entity());
         return of.subList(0, entry.nth()).stream().anyMatch(before -> before.version() >= entry.version());

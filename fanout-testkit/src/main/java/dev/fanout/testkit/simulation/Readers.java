@@ -11,14 +11,14 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 /**
- * Those who have written something, and wait for a child to have it before they read, in that process or in another. One at a time:
- * on one thread, who waits holds up the ends of those who began before.
+ * Simulates read-your-writes callers, which append and then wait in any process for a child to apply the event. Runs a
+ * single wait at a time, because on a single thread a nested wait would keep earlier waits from returning.
  */
 final class Readers {
 
     private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-    /** When nothing goes wrong any more, everything arrives in that time: rebuilds, delays and pauses included. */
+    /** The time limit for delivery after faults stop, including rebuilds, delays and pauses. */
     private static final Duration BOUND = Duration.ofMinutes(2);
 
     private final World world;
@@ -30,10 +30,10 @@ final class Readers {
         this.cluster = cluster;
     }
 
-    /** What was committed. */
+    /** A committed append. */
     record Written(Appended appended, List<String> types) {}
 
-    /** Who has written it waits for it at once, or comes back with what he wrote some time ago. */
+    /** Records a write and sometimes waits for it or for an earlier write. */
     void wrote(Written what) {
         if (world.options().has(Use.WAITS)) {
             all.add(what);
@@ -60,12 +60,12 @@ final class Readers {
         private final Written what;
 
         /**
-         * Whether the event must arrive: nothing has gone wrong since it was written, so that the child can't have been attached behind
-         * it, and no log forgets it before.
+         * Whether the event must arrive. True if no fault has occurred since the write, so that the child cannot have
+         * been attached after it, and retention cannot delete it first.
          */
         private final boolean calm;
 
-        /** The attachment that the child has when it begins, or the next one. */
+        /** The number of the child's attachment when the wait begins, or of its next attachment. */
         private final int since;
 
         Wait(Node node, Child child, Written what, boolean faulty) {

@@ -16,7 +16,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/** People who rebuild children at random moments, in place and beside, by any process; and what they must find in the end. */
+/**
+ * Simulates operators who rebuild children at random times from any process, in place or side by side, and checks the
+ * results.
+ */
 final class Rebuilders {
 
     private final World world;
@@ -66,7 +69,7 @@ final class Rebuilders {
         return options;
     }
 
-    /** Whether no rebuild is under way. */
+    /** Returns whether no rebuild is in progress. */
     boolean isDone() {
         return underWay().isEmpty();
     }
@@ -83,7 +86,10 @@ final class Rebuilders {
         return history.latest(child.name());
     }
 
-    /** Holds each store that was made again against what its stream ever had. One that was emptied too late is whole again, or marked. */
+    /**
+     * Compares each rebuilt store with its stream's full history. A store that was reset too late must be complete
+     * again or marked for rebuild.
+     */
     void check() {
         for (Attached one : world.model().current()) {
             if (one.isFilled() && !one.isCalledOff() && !(one.isEmptied() && isMarked(one))) {

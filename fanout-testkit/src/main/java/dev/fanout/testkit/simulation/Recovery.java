@@ -20,8 +20,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Takes the model back to what a crash of the database left: the last commits that had not waited for the disk are undone, the
- * latest first, and nothing else is. What a derived store outside holds, it goes on holding.
+ * Rolls the model back to the database state after a crash. Undoes only the lost asynchronous commits, latest first.
+ * External stores keep their contents.
  */
 final class Recovery {
 
@@ -39,7 +39,7 @@ final class Recovery {
         owners.restored(store.leases().survey().leases());
     }
 
-    /** Publications are undone: their rows wait again, at the front. */
+    /** Undoes lost publications and returns their rows to the front of the outbox. */
     void log(StreamPartition at, PublishedLog log) {
         Map<Long, UUID> kept =
                 store.log().read(at, 0, Integer.MAX_VALUE, Long.MAX_VALUE, Duration.ZERO).records().stream()
@@ -58,7 +58,7 @@ final class Recovery {
         });
     }
 
-    /** Steps are undone, with what they passed on and, where it was in their transaction, what they had effected. */
+    /** Undoes lost checkpoints, with their forwarded events and transactional effects. */
     void attached(Attached one) {
         for (Map.Entry<Integer, Place> place : one.places().entrySet()) {
             Cursor cursor = store.cursors().cursor(one.attachment, place.getKey());

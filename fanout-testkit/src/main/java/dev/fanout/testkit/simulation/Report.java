@@ -7,14 +7,14 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * What a run that broke nothing came to.
+ * The result of a run that violated no invariant.
  *
- * @param options what the seed had decided
- * @param steps how many tasks ran, the invariants checked after each
- * @param published how many records were published
- * @param faults how often each fault happened
- * @param time the virtual time that passed
- * @param trace a fingerprint of all that happened: the same for the same seed
+ * @param options the options of the run
+ * @param steps the number of tasks run; invariants are checked after each
+ * @param published the number of records published
+ * @param faults how often each fault occurred
+ * @param time the elapsed virtual time
+ * @param trace a fingerprint of the run, which is identical for identical seeds
  */
 public record Report(
         Options options, long steps, long published, Map<Fault, Integer> faults, Duration time, long trace) {

@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A child's projection on one node: it tells the model of each call, and answers as the faults have it. */
+/**
+ * A child's projection on a node. Reports each call to the model and returns outcomes according to the enabled faults.
+ */
 final class SimulatedChild
         implements Projection, TransactionalProjection<MemoryTransaction>, Inspectable<SimulatedChild> {
 
@@ -50,7 +52,9 @@ final class SimulatedChild
         return Optional.of(List.copyOf(world.derived().versions(child, number, entity)));
     }
 
-    /** Whoever stands still in it may come back when others have begun to fill what it then empties. */
+    /**
+     * Resets the store. A node that stalls here may resume and clear data that other nodes have started to backfill.
+     */
     @Override
     public void reset() {
         if (world.chance(Fault.STALLS, 0.2)) {
@@ -77,9 +81,11 @@ final class SimulatedChild
     }
 
     /**
-     * Some stores answer for each event, and some fail for all of them where one is bad, after others had their effect.
+     * Applies a batch. Some stores return an outcome per event; others fail the whole batch for a single bad event,
+     * after applying earlier ones.
      *
-     * <p>Whoever handed the slab over is behind each of its events, also where the node drives the partition anew before they are done.
+     * <p>Every event is attributed to the driver that delivered the batch, even if the node reacquires the partition
+     * before the batch ends.
      */
     @Override
     public List<Outcome> apply(List<Event> slab) {
@@ -101,7 +107,7 @@ final class SimulatedChild
         for (Event event : slab) {
             Outcome outcome = apply(new Call(event, null, driver));
             if (whole && outcome instanceof Outcome.Failed failed) {
-                // which of them it was can't be told from outside
+                // the engine cannot determine which event failed
                 slab.forEach(one -> new Call(one, null, driver).fail());
                 throw new IllegalStateException("the whole slab failed", failed.cause());
             }
@@ -118,7 +124,7 @@ final class SimulatedChild
         return apply(new Call(event, tx, driverOf(event)));
     }
 
-    /** A filter function that lets all through, and fails with some probability. */
+    /** A filter function that accepts every event and fails with the given probability. */
     boolean passes(Event event, double failing) {
         if (world.chance(Fault.FAILING_CHILDREN, failing)) {
             new Call(event, null, driverOf(event)).fail();
@@ -127,7 +133,7 @@ final class SimulatedChild
         return true;
     }
 
-    /** A rollup folds a whole slab. */
+    /** Applies a batch in a transaction. A rollup aggregates the whole batch. */
     @Override
     public List<Outcome> apply(List<Event> slab, MemoryTransaction tx) throws Exception {
         List<Outcome> outcomes = TransactionalProjection.super.apply(slab, tx);
@@ -171,7 +177,10 @@ final class SimulatedChild
         };
     }
 
-    /** MUST NOT let time pass while the transaction holds locks: who waits for them would wait for ever on this one thread. */
+    /**
+     * Simulates a slow projection. MUST NOT advance time while the transaction holds locks: a waiter would block the
+     * only thread forever.
+     */
     private void dawdle(Call call) {
         if (call.tx != null && call.tx.id().isPresent()) {
             return;
@@ -184,7 +193,7 @@ final class SimulatedChild
         }
     }
 
-    /** One call for one event. */
+    /** The projection call for a single event. */
     private final class Call {
         private final Event event;
         private final @Nullable MemoryTransaction tx;
@@ -210,7 +219,7 @@ final class SimulatedChild
             if (to != null && entry != null) {
                 to.failed(entry);
             } else if (to != null) {
-                // a crash has undone its publication; that the call failed is a cause all the same
+                // a crash undid the publication, but the failed call still permits redelivery
                 to.disturbed();
             }
         }
@@ -230,7 +239,7 @@ final class SimulatedChild
             return outcome;
         }
 
-        /** Its connection may have been lost meanwhile. */
+        /** Writes an effect in the transaction, whose connection may have been lost meanwhile. */
         private void write(MemoryTransaction within, Entry effect) {
             String row = Effects.row(child, effect);
             try {

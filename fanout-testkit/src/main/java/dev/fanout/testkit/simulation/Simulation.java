@@ -10,24 +10,26 @@ import java.util.Objects;
 import java.util.function.UnaryOperator;
 
 /**
- * Runs several real engines on one database in memory, with an application that appends and with faults, under virtual time, on
- * the calling thread. One number decides everything, so what a seed showed it shows again.
+ * Runs several real engines on an in-memory database with a simulated application and injected faults, in virtual time
+ * on the calling thread. The seed determines every choice, so each run is reproducible.
  *
- * <p>While faults happen, each write that is committed is held against a model that knows nothing of the engine but what the
- * application committed ({@link Invariant}). Then the faults stop, and everything must arrive within a bounded time.
+ * <p>While faults are injected, each committed write is checked against a model that is independent of the engine and
+ * based on the application's commits ({@link Invariant}). Then the faults stop, and every event must be delivered
+ * within a bounded time.
  *
  * <pre>{@code
  * Simulation.seeded(42).run();
  * }</pre>
  *
- * <p>In the manner of the simulations of FoundationDB (Zhou et al., SIGMOD 2021) and TigerBeetle. For use by one thread.
+ * <p>The approach follows the simulators of FoundationDB (Zhou et al., SIGMOD 2021) and TigerBeetle. This class is not
+ * thread-safe.
  */
 public final class Simulation {
 
-    /** How long it may take until everything has arrived. */
+    /** The time limit for delivering all events. */
     private static final Duration BOUND = Duration.ofMinutes(5);
 
-    /** How many times a few transactions are looked after from their beginnings to the last child, in the end. */
+    /** The number of final rounds that follow a few transactions from their start to the last child. */
     private static final int ROUNDS = 3;
 
     private final Options options;
@@ -38,7 +40,7 @@ public final class Simulation {
     }
 
     /**
-     * Makes a simulation whose options are drawn from its seed.
+     * Creates a simulation with options derived from a seed.
      *
      * @param seed any number
      * @return the simulation
@@ -48,9 +50,9 @@ public final class Simulation {
     }
 
     /**
-     * Makes a simulation.
+     * Creates a simulation with the given options.
      *
-     * @param options what happens, and the seed for everything that they leave open
+     * @param options the configuration, including the seed for all remaining choices
      * @return the simulation
      */
     public static Simulation of(Options options) {
@@ -58,9 +60,9 @@ public final class Simulation {
     }
 
     /**
-     * Puts something between each engine and its store: to see whether the simulation finds what that breaks.
+     * Decorates each engine's store, for example to verify that the simulation detects an injected bug.
      *
-     * @param between takes the store of a node and returns what is used in its place
+     * @param between receives a node's store and returns the store to use instead
      * @return this simulation
      */
     public Simulation stores(UnaryOperator<Store<MemoryTransaction>> between) {
@@ -69,18 +71,18 @@ public final class Simulation {
     }
 
     /**
-     * Runs.
+     * Runs the simulation.
      *
-     * @return what it came to
-     * @throws BrokenInvariantError if something did not hold; it says what, and how to see it again
-     * @throws IllegalStateException if it ended in another way; it says how to see that again, too
+     * @return the report
+     * @throws BrokenInvariantError if an invariant is violated; the message explains how to reproduce it
+     * @throws IllegalStateException if the run fails for another reason; the message explains how to reproduce it
      */
     public Report run() {
         World world = new World(options);
         try {
             return live(world);
         } catch (RuntimeException unexpected) {
-            // that is how a worker is stopped that turns in circles
+            // a busy-looping worker is stopped by an exception
             world.throwIfBroken();
             throw new IllegalStateException(
                     "seed " + options.seed() + " ended early; again: " + commandFor(options.seed()), unexpected);
@@ -135,7 +137,7 @@ public final class Simulation {
         awaitHealth(world, cluster);
     }
 
-    /** By the numbers that people see, and not by the model's. */
+    /** Waits until every engine is healthy according to its own status rather than the model. */
     private static void awaitHealth(World world, Cluster cluster) {
         if (!world.passUntil(() -> cluster.alive().stream().allMatch(Simulation::isWell), BOUND)) {
             cluster.alive()

@@ -12,7 +12,7 @@ import dev.fanout.testkit.simulation.PublishedLog.Entry;
 import java.util.Map;
 import java.util.NavigableMap;
 
-/** What must hold when a step of a cursor was committed. */
+/** Checks the invariants of a committed cursor checkpoint. */
 final class StepRules {
 
     private final Verdict verdict;
@@ -21,7 +21,7 @@ final class StepRules {
         this.verdict = verdict;
     }
 
-    /** Takes in a step; what it passed on has been taken in as acknowledged. */
+    /** Checks and records a checkpoint. Its forwarded events are already recorded as acknowledged. */
     void advanced(Attached of, Advance step) {
         Place place = of.place(step.partition());
         String whose = of + "/" + step.partition();
@@ -94,7 +94,7 @@ final class StepRules {
         gone.clear();
     }
 
-    /** Looks at every record passed; returns how many were gone and unsettled. */
+    /** Checks every record that the cursor passed. Returns how many were deleted while unsettled. */
     private long passed(Attached of, Advance step, Place place) {
         if (step.to().position() > place.log.head()) {
             verdict.broken(Invariant.CURSOR, of + " stands at " + step.to() + ", beyond the head of its log");

@@ -18,8 +18,8 @@ import java.util.SortedMap;
 import java.util.stream.Stream;
 
 /**
- * Totals of groups that entities move between. What changes is decided by the rollup's own {@link Changes}; only its tables are replaced, by
- * rows of the database in memory.
+ * Maintains totals for groups that entities move between. Uses the rollup's real {@link Changes} logic, with in-memory
+ * rows in place of its tables.
  */
 final class Totals {
 
@@ -72,7 +72,7 @@ final class Totals {
         }
     }
 
-    /** Compares with what comes out when everything that took effect is added up anew. */
+    /** Compares the totals with a recomputation from all applied events. */
     static void check(World world) {
         Effects effects = world.model().effects();
         Map<String, Long> anew = new HashMap<>();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-/** A fingerprint of all that happened, in its order: two runs of a seed have the same one. */
+/** An order-sensitive fingerprint of a run. Runs with the same seed have the same fingerprint. */
 final class Trace {
 
     private static final long PRIME = 0x100000001b3L;

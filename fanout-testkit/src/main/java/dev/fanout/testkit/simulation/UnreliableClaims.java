@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The lines of queues behind a connection that may fail.
+ * Routes {@link Claims} calls through a connection that can fail.
  *
- * @param claims the lines
+ * @param claims the delegate
  * @param connection the connection
- * @param rules hear of everything that was committed, whoever gets to know
+ * @param rules notified of every commit, even if the caller's response is lost
  */
 record UnreliableClaims(Claims claims, Connection connection, LineRules rules) implements Claims {
 

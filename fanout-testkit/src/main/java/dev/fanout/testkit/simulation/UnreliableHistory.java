@@ -17,11 +17,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The history and its rebuilds behind a connection that may fail.
+ * Routes {@link History} calls through a connection that can fail.
  *
- * @param history the history
+ * @param history the delegate
  * @param connection the connection
- * @param changed hears at once when attachments may have come, gone or changed their names, whoever gets to know
+ * @param changed runs as soon as attachments may have been added, removed or renamed, even if the caller's response is
+ *     lost
  */
 record UnreliableHistory(History history, Connection connection, Runnable changed, Consumer<String> emptied)
         implements History {

@@ -16,12 +16,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 
-/**
- * The instances of queues behind a connection that may fail.
- *
- * @param queues the instances
- * @param connection the connection
- */
+/** Routes {@link Queues} and {@link Blocks} calls through a connection that can fail. */
 record UnreliableQueues(Queues queues, Connection connection) implements Queues, Blocks {
 
     @Override

@@ -33,7 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** A node's store behind a connection that may fail. Appends are the application's, on connections of its own. */
+/** Routes a node's store calls through a connection that can fail. Appends use the application's own connections. */
 final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
 
     private final Witness store;

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** A node's ear: what it is told may come twice, or late, or not at all while the connection is made again. */
+/** A node's listener with injected faults: notifications can be duplicated, delayed, or lost while reconnecting. */
 final class UnreliableWakes implements Wakes {
 
     private final World world;
@@ -58,12 +58,12 @@ final class UnreliableWakes implements Wakes {
         return broken ? OptionalLong.empty() : store.wakes().letGo(lane);
     }
 
-    /** The connection is lost, and noticed; it is made again after a while. */
+    /** Drops the connection, reports the loss and reconnects after the given time. */
     void breakFor(Duration time) {
         Hearer to = hearer;
         if (to != null && !broken) {
             broken = true;
-            // a process that stood still may come to this after the mending; a real listener tells of both in order
+            // a paused process may run this after the reconnect; a real listener reports both in order
             process.execute(() -> {
                 if (broken) {
                     to.disconnected();
@@ -127,7 +127,10 @@ final class UnreliableWakes implements Wakes {
             tell(() -> to.answered(awaited));
         }
 
-        /** A listener's connection that a crash took may look alive for a while, when others are long made again. */
+        /**
+         * Sometimes hides the disconnection. After a crash, a LISTEN connection can appear alive long after other
+         * connections have been re-established.
+         */
         @Override
         public void disconnected() {
             unnoticed = world.chance(Fault.CRASHES, 0.5);

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-/** What a simulation does beside appending and delivering. Each seed draws its own: most have one or two of them. */
+/** The features that a simulation exercises besides appending and delivering. Most seeds select one or two. */
 public enum Use {
-    /** Entities belong to two tenants, who give them the same ids. */
+    /** Entities belong to two tenants that use the same entity ids. */
     TENANTS,
-    /** Children are rebuilt from the history, in place and beside, while everything else goes on. */
+    /** Children are rebuilt from the history, in place or side by side, while other work continues. */
     REBUILDS,
-    /** A queue has instances that come at any time, and consumers that work off what waits for them. */
+    /** Queue instances are registered at random times, and consumers process their items. */
     QUEUES,
-    /** Who has written something waits until a child has it, in any process. */
+    /** Writers wait, in any process, until a child has applied their events. */
     WAITS,
     /** A child keeps totals across entities. */
     TOTALS,
-    /** Nodes do not agree on the length of a lease: that of every second one is five times as long. */
+    /** Nodes use different lease lengths: every second node's lease is five times as long. */
     LEASES
 }

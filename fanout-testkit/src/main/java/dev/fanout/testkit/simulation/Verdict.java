@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-/** Who is told that an invariant does not hold. */
+/** Receives invariant violations. */
 interface Verdict {
 
-    /** Ends the run. Returns: the caller may be within a call of the engine, which would take an exception for a failure. */
+    /**
+     * Ends the run. Does not throw, because the caller may be inside an engine call, which would handle an exception as
+     * an ordinary failure.
+     */
     void broken(Invariant invariant, String seen);
 }

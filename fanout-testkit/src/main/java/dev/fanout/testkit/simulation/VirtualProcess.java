@@ -9,14 +9,15 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * One process: a virtual platform that can stand still within a call, be killed there, and tells the world of each step.
+ * A simulated process: a virtual platform that can be paused or killed inside a call, and reports each task to the
+ * world.
  *
- * <p>While a call lets time pass, the rest of the world goes on within it, so calls that overlap end in the reverse order of
- * their beginnings. A killed process whose calls are still on the stack goes on to their ends, but reaches nothing any more.
+ * <p>While a call advances time, the rest of the simulation runs nested inside it, so overlapping calls return in
+ * reverse order of their start. A killed process finishes the calls on its stack, but they have no external effect.
  */
 final class VirtualProcess implements Platform {
 
-    /** Calls within calls within calls: deeper ones let no time pass. */
+    /** The maximum nesting depth at which calls advance time. */
     private static final int DEEPEST = 3;
 
     private final String name;
@@ -33,7 +34,7 @@ final class VirtualProcess implements Platform {
         this.world = world;
     }
 
-    /** Ends the process as SIGKILL does. */
+    /** Kills the process, like SIGKILL. */
     void kill() {
         killed = true;
         over = true;
@@ -48,7 +49,7 @@ final class VirtualProcess implements Platform {
         return over;
     }
 
-    /** Stands still, until it is resumed as often. */
+    /** Pauses the process. Each call needs a matching resume. */
     void stop() {
         stops++;
         platform.stop();
@@ -69,7 +70,7 @@ final class VirtualProcess implements Platform {
         return calls > 0;
     }
 
-    /** Lets time pass in the midst of a call; the other threads of the process go on. */
+    /** Advances time inside a call while the process's other threads continue. */
     void takeTime(Duration time) {
         if (world.depth() < DEEPEST) {
             calls++;
@@ -78,7 +79,7 @@ final class VirtualProcess implements Platform {
         }
     }
 
-    /** Lets time pass in the midst of a call while all of the process stands still. */
+    /** Advances time inside a call while the whole process is paused. */
     void standStill(Duration time) {
         if (world.depth() < DEEPEST) {
             stop();

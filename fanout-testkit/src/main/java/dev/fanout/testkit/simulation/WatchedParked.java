@@ -11,7 +11,7 @@ import dev.fanout.spi.Parked.Wish;
 import java.util.List;
 import java.util.Optional;
 
-/** Notes which events may be discarded, since somebody has asked for it. */
+/** Records discard requests, so that the model knows which events may be discarded. */
 final class WatchedParked implements Parked {
     private final Parked parked;
     private final Model model;

@@ -32,8 +32,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands at a node's store and tells the model of every write that was committed, at once. It stands behind the faults: what it
- * sees happened, whether or not the engine gets to know.
+ * Wraps a node's store and immediately reports each committed write to the model. Runs below the fault injection, so it
+ * also sees commits whose responses the engine never receives.
  */
 final class Witness extends ForwardingStore<MemoryTransaction> {
 
@@ -45,7 +45,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
     private Layout layout = new Layout(List.of(), List.of());
     private long lookedAt;
 
-    /** Under which lease this node drives a partition of which attachment. */
+    /** The lease and attachment under which this node processes a partition. */
     record Driver(Lease lease, @Nullable Attached attached) {}
 
     Witness(Store<MemoryTransaction> store, Model model, LongSupplier now) {
@@ -55,7 +55,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         this.now = now;
     }
 
-    /** Under what a projection of this node is called. */
+    /** Returns the lease and attachment under which this node calls a projection. */
     @Nullable
     Driver driver(String child, int generation, int partition) {
         Driver serving = drivers.get(Owners.resource(child, partition));
@@ -64,7 +64,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         return isIt ? serving : drivers.get(Owners.resource(Layout.Attachment.copyOf(child, generation), partition));
     }
 
-    /** Attachments may have come or gone. */
+    /** Notifies the model that attachments may have changed. */
     void changed() {
         model.changed(store, store.leases().survey().layout());
     }
@@ -76,7 +76,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         }
     }
 
-    /** What was acknowledged in a transaction that is not committed. */
+    /** Returns the events acknowledged in an uncommitted transaction. */
     List<Entry> staged(MemoryTransaction tx) {
         return staged.computeIfAbsent(tx, begun -> new ArrayList<>());
     }
@@ -376,7 +376,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         }
     }
 
-    /** The attachment that this node saw last: the one that it takes the lease for. */
+    /** Returns the attachment that this node last saw for a resource, for which it takes the lease. */
     @Nullable
     private Attached attachmentOf(String resource) {
         String[] parts = resource.split("/", -1);

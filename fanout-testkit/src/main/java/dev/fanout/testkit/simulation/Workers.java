@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Those who work off the queue: by hand, who claim a few items, and then are done with them, fail, give them back, keep them longer,
- * stand still beyond the lease, or die with them in hand; and consumers that the engines run.
+ * Simulates queue consumers, both engine-managed and manual. A manual consumer claims a few items and then
+ * acknowledges, fails, releases or extends them, stalls beyond the lease, or dies with them in flight.
  */
 final class Workers {
 
@@ -52,7 +52,7 @@ final class Workers {
         }
     }
 
-    /** Now and then when the lease is over. */
+    /** Schedules the handling of claimed items, sometimes after the lease has expired. */
     private void later(Node node, List<Item> items) {
         Duration most = world.random().nextInt(5) == 0 ? LEASE.multipliedBy(3) : LEASE.dividedBy(4);
         world.later(world.upTo(most), () -> {

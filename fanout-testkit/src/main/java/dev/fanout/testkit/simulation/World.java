@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What all parts of a run share: time, chance, the database, the model, and what was found broken. */
+/** The shared state of a run: time, randomness, the database, the model and any invariant violation. */
 final class World implements Verdict {
 
     private static final long ENDLESS = 1_000_000;
@@ -82,7 +82,7 @@ final class World implements Verdict {
         return lines;
     }
 
-    /** Whose entities there are. */
+    /** Returns the tenants of the run. */
     List<String> tenants() {
         return options.has(Use.TENANTS) ? TENANTS : TENANTS.subList(0, 1);
     }
@@ -95,12 +95,15 @@ final class World implements Verdict {
         return trace;
     }
 
-    /** Nanoseconds of virtual time since the beginning. */
+    /** Returns the nanoseconds of virtual time since the start. */
     long now() {
         return root.nanoTime() - beginning;
     }
 
-    /** Asks for the time that never moves: a worker that turns in circles does so for ever on this one thread. */
+    /**
+     * Detects a busy loop by counting clock reads at the same virtual time. Such a loop would block the only thread
+     * forever.
+     */
     void checkProgress(String process) {
         long now = now();
         asked = now == askedAt ? asked + 1 : 0;
@@ -111,7 +114,7 @@ final class World implements Verdict {
         }
     }
 
-    /** Calls a database that is away. No work gets done by that, so far fewer calls tell of a circle. */
+    /** Counts calls to an unavailable database. These do no work, so a much lower count indicates a busy loop. */
     void calledInVain(VirtualProcess process) {
         long now = now();
         called = now == calledAt ? called + 1 : 0;
@@ -125,7 +128,7 @@ final class World implements Verdict {
         return new VirtualProcess(name, root.another(), this);
     }
 
-    /** Does something later, whatever happens to any process. */
+    /** Schedules a task that is independent of any process. */
     void later(Duration delay, Runnable what) {
         root.schedule(delay, () -> {
             what.run();
@@ -133,12 +136,12 @@ final class World implements Verdict {
         });
     }
 
-    /** Lets time pass, from within a call too. */
+    /** Advances time. May be called from inside a call. */
     void pass(Duration time) {
         passUntil(() -> false, time);
     }
 
-    /** What people ask for may be refused, and its answer lost. */
+    /** Runs an operator request, tolerating a rejection or a lost response. */
     void ask(Runnable what) {
         try {
             what.run();
@@ -147,7 +150,7 @@ final class World implements Verdict {
         }
     }
 
-    /** Lets time pass until something holds; returns whether it did. */
+    /** Advances time until a condition holds or the limit is reached. Returns whether the condition held. */
     boolean passUntil(BooleanSupplier condition, Duration atMost) {
         depth++;
         try {
@@ -158,7 +161,7 @@ final class World implements Verdict {
         }
     }
 
-    /** Makes a call that lets time pass by itself. */
+    /** Runs a call that advances time itself. */
     <R> R within(Supplier<R> call) {
         depth++;
         try {
@@ -172,7 +175,7 @@ final class World implements Verdict {
         return depth;
     }
 
-    /** A task of a process has ended. */
+    /** Records the end of a process's task. */
     void stepped(String process) {
         steps++;
         trace.add(now());
@@ -198,7 +201,7 @@ final class World implements Verdict {
         }
     }
 
-    /** Whether a fault happens now; it is counted. */
+    /** Decides at random whether a fault occurs now, and counts it if so. */
     boolean chance(Fault fault, double probability) {
         boolean happens = faulty && options.has(fault) && random.nextDouble() < probability;
         if (happens) {
@@ -230,20 +233,20 @@ final class World implements Verdict {
         return faulty;
     }
 
-    /** From now on nothing goes wrong any more. */
+    /** Stops injecting faults. */
     void calm() {
         faulty = false;
         clock.mend();
         database.loseNotifications(false);
     }
 
-    /** The database loses up to all that had not waited for the disk. */
+    /** Crashes the database, losing a random number of unflushed commits. */
     void crash() {
         up = false;
         database.crash(random.nextInt(database.unflushed() + 1));
     }
 
-    /** It is there again; returns false if it was never gone. */
+    /** Restarts the database. Returns false if it was already running. */
     boolean restart() {
         if (up) {
             return false;
@@ -261,7 +264,7 @@ final class World implements Verdict {
         return Duration.ofNanos((long) (random.nextDouble() * longest.toNanos()));
     }
 
-    /** A derived store goes down. */
+    /** Makes a derived store unavailable for the given time. */
     void breakStore(String child, Duration time) {
         downUntil.put(child, now() + time.toNanos());
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The simulator: whole clusters of real engines on a database in memory, under virtual time, with faults, on one thread and
- * from one seed; after every step a model of what must hold is compared with what does. Begin with
- * {@link dev.fanout.testkit.simulation.Simulation}.
+ * A deterministic simulator that runs clusters of real engines on an in-memory database, with virtual time and injected
+ * faults, on a single thread and from a single seed. It compares the actual state with a model after every task. Start
+ * with {@link dev.fanout.testkit.simulation.Simulation}.
  *
  * @serial exclude
  */
