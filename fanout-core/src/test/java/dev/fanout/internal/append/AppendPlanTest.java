@@ -76,7 +76,7 @@ class AppendPlanTest {
         assertRefused(
                 Append.to("person", "1").event("made", null),
                 "entity type 'person'",
-                "[assets, audit, everything]",
+                "[asset, order]",
                 "entities(..)",
                 "publish(..)",
                 "historyOnly()");

@@ -105,7 +105,7 @@ class ThrowablesTest {
                         "id=a\\r\\nFORGED\\u2028\\u202e\\u001b",
                         "IllegalStateException",
                         "Suppressed",
-                        "CauseTest.java")
+                        "ThrowablesTest.java")
                 .doesNotContain("\nFORGED", "\u2028", "\u202E", "\u001B");
     }
 
