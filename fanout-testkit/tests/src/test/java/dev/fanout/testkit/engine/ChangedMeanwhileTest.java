@@ -115,7 +115,7 @@ class ChangedMeanwhileTest extends ShelfScene {
         }) {
             assertThatThrownBy(call::run)
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContainingAll("shelf@1", "copy", "cancel");
+                    .hasMessageContainingAll("shelf@1", "generation", "cancel");
         }
         release.countDown();
         assertThat(ended(fanout).state()).isEqualTo(State.DONE);
