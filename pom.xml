@@ -432,6 +432,8 @@
               </palantirJavaFormat>
               <licenseHeader>
                 <content>// SPDX-License-Identifier: Apache-2.0</content>
+                <!-- A snippet for the manual may begin before the package declaration. -->
+                <delimiter>(// snippet:|package|import|public|class|module) </delimiter>
               </licenseHeader>
             </java>
           </configuration>
