@@ -160,7 +160,7 @@ class StandbyTest {
             awaitCaughtUp();
             List<String> orphans = copy.column(cursors);
             assertThat(orphans).isNotEmpty();
-            String find = new Statements(new SchemaName("fanout")).get("find-orphans");
+            String find = new Statements(new SchemaName("fanout")).get("topology/find-orphans");
             assertThat(old.column(find)).hasSize(1);
             assertThat(copy.column(find)).as("orphans, as a standby tells").isEmpty();
 
