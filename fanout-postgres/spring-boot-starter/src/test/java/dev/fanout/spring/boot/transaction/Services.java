@@ -15,7 +15,7 @@ import org.springframework.transaction.event.TransactionalEventListener;
 /** Runs code behind Spring's transaction annotations. */
 public class Services {
 
-    /** An application event that is told of each transaction phase. */
+    /** An application event whose listeners run in each transaction phase. */
     public record Phases(Consumer<TransactionPhase> observer) {}
 
     @Transactional

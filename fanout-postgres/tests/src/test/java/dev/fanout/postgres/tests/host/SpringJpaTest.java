@@ -24,7 +24,7 @@ import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.vendor.HibernateJpaDialect;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** An append after the commit, where the callbacks are Hibernate's, which run before Spring hears of the end. */
+/** An append after the commit, where the callbacks are Hibernate's, which run before Spring is notified. */
 @FanoutTest
 class SpringJpaTest {
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whoever else has a transaction open. */
+/** Log order is version order, whichever other transactions are open. */
 @FanoutTest
 class LogOrderTest {
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The engine waits, reconnects and drains; the host goes on, and hears of it once per change. */
+/** The engine waits, reconnects and drains; the application continues and is notified once per change. */
 @Tag("long")
 class OutageTest {
 
