@@ -234,7 +234,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         if (Objects.requireNonNull(olderThan, "olderThan").isNegative()) {
             throw new IllegalArgumentException("history older than " + olderThan + "; use zero or more");
         }
-        return new HistoryPruning(engine).run(olderThan, forced);
+        return new HistoryPruning(engine.requireOpen()).run(olderThan, forced);
     }
 
     private History known(String child) {

@@ -4,12 +4,12 @@ package dev.fanout.internal.admin;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.HistoryNeededException;
 import dev.fanout.StreamSpec;
-import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Pruned;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.Store;
 import dev.fanout.spi.Upstream;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,10 +27,10 @@ public final class HistoryPruning {
     private static final SafeLogger LOG = SafeLogger.of(HistoryPruning.class);
     private static final int BATCH_SIZE = 10_000;
 
-    private final Engine<?> engine;
+    private final Store<?> store;
 
-    public HistoryPruning(Engine<?> engine) {
-        this.engine = engine;
+    public HistoryPruning(Store<?> store) {
+        this.store = store;
     }
 
     /**
@@ -40,9 +40,9 @@ public final class HistoryPruning {
      * @throws HistoryNeededException if children need the events and {@code forced} is false
      */
     public long run(Duration olderThan, boolean forced) {
-        History history = engine.requireOpen().history();
+        History history = store.history();
         Duration age = olderThan.compareTo(StreamSpec.LONGEST_RETENTION) > 0 ? StreamSpec.LONGEST_RETENTION : olderThan;
-        Instant before = engine.store().retention().now().minus(age);
+        Instant before = store.retention().now().minus(age);
         Set<String> needing = needing(history, before);
         if (!needing.isEmpty() && !forced) {
             throw new HistoryNeededException(needing);
@@ -67,8 +67,8 @@ public final class HistoryPruning {
 
     /** Excludes queues: they are never rebuilt from the history, and pruning keeps their pending items. */
     private Set<String> needing(History history, Instant before) {
-        Layout layout = engine.store().leases().survey().layout();
-        List<Attachments.Stored> all = engine.store().attachments().all();
+        Layout layout = store.leases().survey().layout();
+        List<Attachments.Stored> all = store.attachments().all();
         Set<String> queues = all.stream()
                 .filter(child -> child.attachment().kind().equals(Kind.QUEUE.name()))
                 .map(child -> child.attachment().child())

@@ -7,6 +7,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Rebuild;
 import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.internal.topology.DeliveryPath;
 import dev.fanout.internal.topology.ProjectionCapabilities;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
@@ -22,7 +23,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Tracks which declared children this process can currently run. It leaves three kinds to other processes: queues with
@@ -89,14 +89,9 @@ public final class NodeCapabilities {
     static Set<String> requiredToRun(Attachment child, Layout layout) {
         Set<String> needs = new TreeSet<>(Set.of(generationCapability(child)));
         if (layout.filling(child).isPresent()) {
-            upstream(child, layout).forEach(parent -> needs.add(parent.child()));
+            DeliveryPath.upstream(layout, child).forEach(parent -> needs.add(parent.child()));
         }
         return needs;
-    }
-
-    private static Stream<Attachment> upstream(Attachment child, Layout layout) {
-        return layout.stream(child.stream()).flatMap(layout::feeding).stream()
-                .flatMap(parent -> Stream.concat(Stream.of(parent), upstream(parent, layout)));
     }
 
     /**

@@ -22,7 +22,6 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -59,7 +58,7 @@ public final class PartitionBackfill<T> {
      * @param own selects the partition's entities
      * @param upstream the upstream children from the root down, each with the partitions that it reads
      */
-    public record Target(
+    record Target(
             Lease lease,
             Attachment attachment,
             Attachment serving,
@@ -67,14 +66,14 @@ public final class PartitionBackfill<T> {
             Rebuilding rebuild,
             int stream,
             Predicate<EntityRef> own,
-            Map<Attachment, List<StreamPartition>> upstream) {}
+            List<BackfillCutoff.UpstreamChild> upstream) {}
 
     /**
      * Creates a backfill.
      *
      * @param childRuntime the child's runtime, with all filters on the delivery path
      */
-    public PartitionBackfill(Target target, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
+    PartitionBackfill(Target target, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
         this.lease = target.lease();
         this.attachment = target.attachment();
         this.rebuild = target.rebuild();
@@ -98,10 +97,7 @@ public final class PartitionBackfill<T> {
     }
 
     private static BackfillCutoff backfillCutoff(Target target, Store<?> store) {
-        List<BackfillCutoff.UpstreamChild> upstream = target.upstream().entrySet().stream()
-                .map(one -> new BackfillCutoff.UpstreamChild(one.getKey(), one.getValue()))
-                .toList();
-        return new BackfillCutoff(store.history(), store.cursors(), upstream, target.partition(), target.serving());
+        return new BackfillCutoff(store.history(), store.cursors(), target.upstream(), target.partition(), target.serving());
     }
 
     private static Settings withFastRetries(Settings settings) {

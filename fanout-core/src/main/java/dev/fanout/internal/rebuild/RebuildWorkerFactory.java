@@ -30,9 +30,7 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -122,22 +120,15 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
                 rebuild,
                 layout.stream(deliveryPath.root()).orElseThrow().no(),
                 entity -> PartitionFunction.partition(entity, stream) == partition,
-                upstream(stream, layout));
+                DeliveryPath.upstream(layout, child.attachment()).stream()
+                        .map(parent -> new BackfillCutoff.UpstreamChild(parent, partitions(parent, layout)))
+                        .toList());
     }
 
-    /** Returns the children upstream of a stream, from the root down. */
-    private static Map<Attachment, List<StreamPartition>> upstream(Layout.Stream stream, Layout layout) {
-        Map<Attachment, List<StreamPartition>> upstream = new LinkedHashMap<>();
-        layout.feeding(stream).ifPresent(parent -> {
-            Layout.Stream from = layout.stream(parent.stream()).orElseThrow();
-            upstream.putAll(upstream(from, layout));
-            upstream.put(
-                    parent,
-                    IntStream.range(0, from.partitions())
-                            .mapToObj(partition -> new StreamPartition(from.no(), partition))
-                            .toList());
-        });
-        return upstream;
+    private static List<StreamPartition> partitions(Attachment child, Layout layout) {
+        return IntStream.range(0, layout.stream(child.stream()).orElseThrow().partitions())
+                .mapToObj(partition -> new StreamPartition(child.stream(), partition))
+                .toList();
     }
 
     /** Creates the coordinator of a rebuild. */

@@ -102,12 +102,18 @@ public record DeliveryPath(String root, List<Link> links) {
 
     /** Returns the stream that a child's events are appended to: its own stream, or that stream's topmost ancestor. */
     public static int rootStream(Layout layout, Layout.Attachment child) {
-        int stream = child.stream();
-        Optional<Layout.Attachment> feeding = layout.stream(stream).flatMap(layout::feeding);
-        while (feeding.isPresent()) {
-            stream = feeding.get().stream();
-            feeding = layout.stream(stream).flatMap(layout::feeding);
+        List<Layout.Attachment> upstream = upstream(layout, child);
+        return (upstream.isEmpty() ? child : upstream.get(0)).stream();
+    }
+
+    /** Returns the attached children that forward events to a child's stream, from the root down. */
+    public static List<Layout.Attachment> upstream(Layout layout, Layout.Attachment child) {
+        List<Layout.Attachment> upstream = new ArrayList<>();
+        Optional<Layout.Attachment> parent = layout.stream(child.stream()).flatMap(layout::feeding);
+        while (parent.isPresent()) {
+            upstream.add(0, parent.get());
+            parent = layout.stream(parent.get().stream()).flatMap(layout::feeding);
         }
-        return stream;
+        return upstream;
     }
 }
