@@ -4,7 +4,7 @@ package dev.fanout.internal.engine;
 import dev.fanout.ChildSpec;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.internal.append.Routes;
-import dev.fanout.internal.cluster.LeaseResources;
+import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.StreamForwarding;
 import dev.fanout.internal.delivery.ChildHealth;
@@ -37,10 +37,10 @@ final class ChildRuntimes<T> {
     private final Runnable unknownFilterHandler;
     private final Map<String, CachedRuntime<T>> runtimes = new ConcurrentHashMap<>();
 
-    private record CachedRuntime<T>(LeaseResources.Child<T> child, ChildRuntime<T> childRuntime) {
+    private record CachedRuntime<T>(Resource.Partition<T> child, ChildRuntime<T> childRuntime) {
 
         /** Ignores the partition, because all partitions share the runtime. */
-        boolean matches(LeaseResources.Child<T> other) {
+        boolean matches(Resource.Partition<T> other) {
             return child.spec() == other.spec()
                     && child.attachment().equals(other.attachment())
                     && child.incarnation() == other.incarnation();
@@ -69,7 +69,7 @@ final class ChildRuntimes<T> {
         this.unknownFilterHandler = unknownFilterHandler;
     }
 
-    ChildRuntime<T> of(LeaseResources.Child<T> child) {
+    ChildRuntime<T> of(Resource.Partition<T> child) {
         return runtimes.compute(
                         child.attachment().child(),
                         (name, known) -> known != null && known.matches(child)
@@ -83,7 +83,7 @@ final class ChildRuntimes<T> {
         runtimes.clear();
     }
 
-    private ChildRuntime<T> create(LeaseResources.Child<T> child) {
+    private ChildRuntime<T> create(Resource.Partition<T> child) {
         ChildSpec<T> spec = child.spec();
         QueueContext queueContext = spec.kind() == ChildSpec.Kind.QUEUE ? queueContext(child.attachment()) : null;
         ChildSpec<T> generationSpec =

@@ -3,91 +3,64 @@ package dev.fanout.internal.engine;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
+import dev.fanout.Settings;
 import dev.fanout.internal.await.WaiterRegistry;
-import dev.fanout.internal.cluster.DeclarationDriftMonitor;
 import dev.fanout.internal.cluster.DrainingLeases;
 import dev.fanout.internal.cluster.LeaseResources;
 import dev.fanout.internal.cluster.Membership;
 import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.cluster.Reconciler;
 import dev.fanout.internal.cluster.Reconciler.Job;
-import dev.fanout.internal.cluster.RestoreDetector;
-import dev.fanout.internal.cluster.UnownedChildMonitor;
-import dev.fanout.internal.cursor.ChildRuntime;
+import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cursor.CursorContext;
-import dev.fanout.internal.cursor.CursorWorker;
 import dev.fanout.internal.lag.LagMonitor;
-import dev.fanout.internal.log.CursorStores;
 import dev.fanout.internal.log.LogCache;
-import dev.fanout.internal.rebuild.DrillScheduler;
 import dev.fanout.internal.rebuild.RebuildWorkerFactory;
-import dev.fanout.internal.relay.RelayWorker;
-import dev.fanout.internal.retention.RetentionWorker;
+import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.OutageTracker;
 import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
-import dev.fanout.spi.Attachments.Swept;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases.Asked;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Wakes;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Runs this process's part of the cluster: the heartbeat, the reconciler, and the workers whose leases the node holds.
+ * Supervises this process's part of the cluster. Runs the heartbeat and the reconciler, and passes each {@link
+ * Resource} that the node leases to the worker factory of its kind.
  */
 final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     private static final SafeLogger LOG = SafeLogger.of(LocalNode.class);
 
-    private static final int SWEEP_BATCH_SIZE = 10_000;
-
-    private final Store<T> store;
-    private final CursorStores<T> cursorStores;
-    private final RebuildWorkerFactory<T> rebuilds;
-    private final DrillScheduler<T> drillScheduler;
-    private final EngineConfig<T> engineConfig;
-    private final OutageTracker outageTracker;
-    private final Platform platform;
-    private final FanoutListener listener;
+    private final NodeContext<T> context;
     private final ChildRegistry<T> childRegistry;
-    private final DeclarationDriftMonitor declarationDriftMonitor;
-    private volatile LogCache logCache;
-    private final Membership membership;
-    private final WorkerRunner heartbeat;
-    private final Reconciler reconciler;
-    private final WorkerRunner reconciling;
-    private final WaiterRegistry waiterRegistry;
-    private final LagMonitor lagMonitor;
-    private final WorkerRunner monitoring;
-    private volatile CursorContext cursorContext;
-
-    private final RestoreDetector restoreDetector;
-    private final UnownedChildMonitor unownedChildMonitor;
     private final NodeCapabilities nodeCapabilities;
-    private final DrainingLeases drainingLeases = new DrainingLeases();
-    private final LocalRelays localRelays = new LocalRelays();
-    private final Map<String, CursorWorker<T>> cursors = new ConcurrentHashMap<>();
-    private final ChildRuntimes<T> childRuntimes;
+    private final Membership membership;
+    private final Reconciler reconciler;
+    private final WorkerRunner heartbeat;
+    private final WorkerRunner reconciling;
+    private final WorkerRunner monitoring;
+
+    private final LocalRelays relays;
+    private final LocalCursors<T> cursors;
+    private final RebuildWorkerFactory<T> rebuilds;
+    private final Housekeeping<T> housekeeping;
+
     private volatile LeaseResources<T> leaseResources;
     private final AtomicBoolean stale = new AtomicBoolean();
     private final AtomicBoolean stopRequested = new AtomicBoolean();
     private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
-    private volatile boolean ownsRetention;
-    private volatile boolean othersAlive = true;
-    private volatile boolean listening;
 
     LocalNode(
             Store<T> store,
@@ -99,54 +72,36 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             WaiterRegistry waiterRegistry,
             LagMonitor lagMonitor,
             Runnable onRestore) {
-        this.store = store;
-        this.cursorStores = CursorStores.of(store);
-        this.rebuilds = new RebuildWorkerFactory<>(store, engineConfig, childRegistry);
-        this.drillScheduler = new DrillScheduler<>(store, engineConfig, childRegistry);
-        this.engineConfig = engineConfig;
+        Platform platform = store.platform();
+        Settings settings = engineConfig.settings();
+        FanoutListener listener = engineConfig.listener();
         this.childRegistry = childRegistry;
-        this.declarationDriftMonitor = new DeclarationDriftMonitor(childRegistry.names());
         this.nodeCapabilities = nodeCapabilities;
-        this.outageTracker = outageTracker;
-        this.platform = store.platform();
-        this.listener = engineConfig.listener();
         this.leaseResources = new LeaseResources<>(layout, childRegistry.all(), 0);
-        this.logCache = new LogCache(engineConfig.settings());
-        this.restoreDetector = new RestoreDetector(store.attachments(), listener, onRestore);
-        this.unownedChildMonitor =
-                new UnownedChildMonitor(engineConfig.settings().leaseLength(), listener);
-        this.membership = new Membership(
-                store.leases(), engineConfig.settings(), platform, engineConfig.nodeName(), nodeCapabilities::names);
-        this.heartbeat = new WorkerRunner(platform, membership, outageTracker);
+        this.membership =
+                new Membership(store.leases(), settings, platform, engineConfig.nodeName(), nodeCapabilities::names);
         this.reconciler = new Reconciler(
-                store.leases(),
-                membership,
-                this,
-                engineConfig.settings(),
-                platform,
-                listener,
-                outageTracker,
-                this::reconcileSoon);
-        this.reconciling = new WorkerRunner(platform, reconciler, outageTracker);
-        this.childRuntimes = new ChildRuntimes<>(
+                store.leases(), membership, this, settings, platform, listener, outageTracker, this::reconcileSoon);
+        this.context = new NodeContext<>(store, engineConfig, reconciler, outageTracker, this::layout);
+        this.heartbeat = context.runner(membership);
+        this.reconciling = context.runner(reconciler);
+        this.monitoring = context.runner(lagMonitor);
+        this.relays = new LocalRelays(context);
+        this.rebuilds = new RebuildWorkerFactory<>(store, engineConfig, childRegistry, new DrainingLeases());
+        this.housekeeping = new Housekeeping<>(context, childRegistry, onRestore);
+        ChildRuntimes<T> childRuntimes = new ChildRuntimes<>(
                 store, engineConfig, childRegistry, this::layout, this::appended, this::refreshCapabilities);
-        this.waiterRegistry = waiterRegistry;
-        this.lagMonitor = lagMonitor;
-        this.monitoring = new WorkerRunner(platform, lagMonitor, outageTracker);
-        this.cursorContext = cursorContext(logCache);
-    }
-
-    private CursorContext cursorContext(LogCache memory) {
-        return new CursorContext(
-                memory,
+        CursorContext cursorContext = new CursorContext(
+                new LogCache(settings),
                 engineConfig.memoryBudget(),
-                engineConfig.settings(),
+                settings,
                 listener,
                 reconciler,
                 waiterRegistry,
                 lagMonitor.recentFailures(),
                 this::leaveToOthers,
                 platform);
+        this.cursors = new LocalCursors<>(context, childRuntimes, rebuilds, cursorContext);
     }
 
     void start() {
@@ -161,17 +116,79 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
      */
     boolean stop(long deadline, Runnable stopListening) {
         if (stopRequested.getAndSet(true)) {
-            return platform.await(stopped, Math.max(0, deadline - platform.nanoTime())) && stopped.getNow(false);
+            return await(stopped, deadline) && stopped.getNow(false);
         }
         boolean inTime = false;
         try {
-            inTime = new ShutdownSequence(
-                            platform, stopListening, membership, heartbeat, reconciler, reconciling, monitoring)
-                    .run(deadline);
+            inTime = shutDown(deadline, stopListening);
         } finally {
             stopped.complete(inTime);
         }
         return inTime;
+    }
+
+    /**
+     * Stops the children, the other workers, the leases and the heartbeat, in that order. Releasing leases and leaving
+     * get at least {@link Engine#SHUTDOWN_GRACE} after the last step.
+     * <p>MUST stop the heartbeat last: a lease that expires while its worker still runs gets a second owner. If a
+     * handler does not end in time, the node does not leave, and other nodes wait for its lease to expire.
+     */
+    private boolean shutDown(long deadline, Runnable stopListening) {
+        drainChildren(deadline - Engine.SHUTDOWN_GRACE.toNanos());
+        Future<?> passes = reconciling.stop();
+        boolean inTime = await(passes, deadline);
+        inTime &= await(monitoring.stop(), deadline);
+        inTime &= await(reconciler.stopAll(), deadline);
+        long later = Math.max(0, deadline - platform().nanoTime());
+        long graceDeadline = platform().nanoTime() + Math.max(later, Engine.SHUTDOWN_GRACE.toNanos());
+        if (passes.isDone()) {
+            inTime &= runAsync("release leases", reconciler::releaseAll, graceDeadline);
+        }
+        inTime &= runAsync("stop listening", stopListening, graceDeadline);
+        inTime &= await(heartbeat.stop(), graceDeadline);
+        return inTime && runAsync("leave", membership::leave, graceDeadline);
+    }
+
+    /**
+     * Keeps one slow call from delaying the failover of other partitions. The node advertises that it can run no child,
+     * so each partition is placed elsewhere and released as its worker ends. Any live node can own lanes, so this one
+     * keeps relaying meanwhile.
+     */
+    private void drainChildren(long deadline) {
+        Future<?> calls = reconciler.stopChildren();
+        if (!calls.isDone()) {
+            membership.withdraw();
+            heartbeat.signal();
+            await(calls, deadline);
+        }
+    }
+
+    private boolean await(Future<?> end, long deadline) {
+        return platform().await(end, Math.max(0, deadline - platform().nanoTime()));
+    }
+
+    /** Runs a store call that may block on another thread, and abandons it at the deadline. */
+    private boolean runAsync(String what, Runnable action, long deadline) {
+        Future<?> end = AsyncCalls.submit(platform(), () -> {
+            quietly(what, action);
+            return true;
+        });
+        return await(end, deadline);
+    }
+
+    private static void quietly(String what, Runnable action) {
+        try {
+            action.run();
+        } catch (RuntimeException failure) {
+            LOG.info(
+                    "could not {} while stopping, other nodes wait for the lease to expire cause={}",
+                    what,
+                    failure.toString());
+        }
+    }
+
+    private Platform platform() {
+        return context.store().platform();
     }
 
     boolean isStopped() {
@@ -200,31 +217,31 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     }
 
     void appended(WakeSource source) {
-        localRelays.notified(source);
+        relays.notified(source);
     }
 
     void hinted() {
-        localRelays.hinted();
+        relays.hinted();
     }
 
     /** Returns whether this node owns a child's partition. */
     boolean runs(String child, int partition) {
-        return cursors.containsKey(LeaseResources.child(child, partition));
+        return cursors.runs(child, partition);
     }
 
     @Override
     public void appended(int lane) {
-        localRelays.notified(lane, WakeSource.NOTIFICATION);
+        relays.notified(lane, WakeSource.NOTIFICATION);
     }
 
     @Override
     public void published() {
-        logCache.allGrown();
+        cursors.logCache().allGrown();
     }
 
     @Override
     public void asked() {
-        cursors.values().forEach(CursorWorker::parkedRequestArrived);
+        cursors.parkedRequestArrived();
     }
 
     @Override
@@ -234,24 +251,16 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     @Override
     public void connected() {
-        listening = true;
-        for (CursorWorker<T> worker : cursors.values()) {
-            worker.invalidate();
-            worker.setTrusted(true);
-        }
+        cursors.connected();
         // Poll for whatever was missed while the LISTEN connection was down.
         appended(WakeSource.POLL);
-        logCache.allGrown();
+        published();
         reconcileSoon();
     }
 
     @Override
     public void disconnected() {
-        listening = false;
-        for (CursorWorker<T> worker : cursors.values()) {
-            worker.setTrusted(false);
-            worker.invalidate();
-        }
+        cursors.disconnected();
     }
 
     @Override
@@ -261,80 +270,52 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     @Override
     public WorkerRunner begin(Lease lease) {
-        if (lease.resource().equals(LeaseResources.RETENTION)) {
-            return beginRetention(lease);
+        Resource<T> resource = leaseResources.named(lease.resource());
+        if (resource instanceof Resource.Lane<T> lane) {
+            return relays.begin(lease, lane.no(), cursors.logCache());
         }
-        return leaseResources
-                .rebuild(lease.resource())
-                .map(rebuild -> new WorkerRunner(
-                        platform,
-                        rebuilds.coordinator(lease, rebuild, reconciler, layout(), drainingLeases),
-                        outageTracker))
-                .orElseGet(() -> leaseResources.isLane(lease.resource()) ? beginRelay(lease) : beginCursor(lease));
-    }
-
-    private WorkerRunner beginRetention(Lease lease) {
-        ownsRetention = true;
-        RetentionWorker retentionWorker = new RetentionWorker(
-                lease, store.retention(), this::layout, engineConfig.settings(), platform, reconciler);
-        return new WorkerRunner(platform, retentionWorker, outageTracker);
-    }
-
-    private WorkerRunner beginRelay(Lease lease) {
-        RelayWorker worker = new RelayWorker(
-                lease,
-                LeaseResources.laneOf(lease.resource()),
-                store.outbox(),
-                store.wakes(),
-                logCache,
-                engineConfig.settings(),
-                platform,
-                listener,
-                reconciler,
-                () -> othersAlive);
-        WorkerRunner workerRunner = new WorkerRunner(platform, worker, outageTracker);
-        localRelays.add(lease.resource(), worker, workerRunner);
-        return workerRunner;
-    }
-
-    private WorkerRunner beginCursor(Lease lease) {
-        LeaseResources.Child<T> child = leaseResources.child(lease.resource());
-        ChildRuntime<T> childRuntime = childRuntimes.of(child);
-        RunnerReference runnerReference = new RunnerReference();
-        CursorWorker<T> worker = new CursorWorker<>(
-                lease,
-                child.attachment(),
-                child.partition(),
-                cursorStores,
-                childRuntime,
-                cursorContext,
-                runnerReference::signal);
-        WorkerRunner workerRunner = new WorkerRunner(
-                platform,
-                rebuilds.withBackfill(worker, lease, child, childRuntime, cursorContext, this::layout),
-                outageTracker);
-        runnerReference.workerRunner = workerRunner;
-        // Register the worker before reading the flag, so that it cannot miss a change.
-        cursors.put(lease.resource(), worker);
-        worker.setTrusted(listening);
-        if (!listening) {
-            // The cache may hold records that a crash has undone. New reads MUST NOT be joined to those.
-            worker.invalidate();
+        if (resource instanceof Resource.Partition<T> partition) {
+            return cursors.begin(lease, partition);
         }
-        logCache.add(worker);
-        return workerRunner;
+        if (resource instanceof Resource.Rebuild<T> rebuild) {
+            return context.runner(rebuilds.coordinator(lease, rebuild, reconciler, layout()));
+        }
+        return housekeeping.beginRetention(lease);
     }
 
-    /** Breaks the construction cycle between a worker and the runner that it signals. */
-    private static final class RunnerReference {
-        private volatile @Nullable WorkerRunner workerRunner;
+    @Override
+    public void ended(Lease lease) {
+        housekeeping.ended(lease);
+        relays.ended(lease);
+        cursors.ended(lease);
+    }
 
-        void signal() {
-            WorkerRunner known = workerRunner;
-            if (known != null) {
-                known.signal();
-            }
+    @Override
+    public void onSurvey(Survey survey, List<Node> alive) {
+        relays.setOthersAlive(alive.size() > 1);
+        rebuilds.drainingLeases().update(survey, alive);
+        housekeeping.detectRestore(survey.incarnation());
+        if (stale.getAndSet(false)) {
+            reconciler.replaceWorkers();
+            cursors.replaceCaches();
         }
+        leaseResources = leaseResources.of(
+                survey.layout(), childRegistry.all(), survey.incarnation().no());
+        if (nodeCapabilities.replaced(leaseResources.replaced())) {
+            changed();
+        }
+        context.config().memoryBudget().divideAmong(leaseResources.cursors());
+        housekeeping.checkChildren(survey.layout(), alive, membership.isWithdrawn());
+        if (nodeCapabilities.hasUnknownFilters()) { // the whole queue may be waiting for an instance to change
+            refreshCapabilities();
+        }
+        cursors.onSurvey(survey);
+    }
+
+    @Override
+    public void sweep() {
+        refreshCapabilities();
+        housekeeping.sweep();
     }
 
     private void leaveToOthers(String child, String why) {
@@ -346,82 +327,6 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private void refreshCapabilities() {
         if (nodeCapabilities.refresh()) {
             changed();
-        }
-    }
-
-    @Override
-    public void ended(Lease lease) {
-        if (lease.resource().equals(LeaseResources.RETENTION)) {
-            ownsRetention = false;
-        }
-        if (localRelays.remove(lease.resource())) {
-            // While this node holds the lane's wake lock, the next relay cannot take it and never sleeps.
-            store.wakes().letGo(LeaseResources.laneOf(lease.resource()));
-        }
-        CursorWorker<T> worker = cursors.remove(lease.resource());
-        if (worker != null) {
-            logCache.remove(worker);
-        }
-    }
-
-    @Override
-    public void onSurvey(Survey survey, List<Node> alive) {
-        othersAlive = alive.size() > 1;
-        drainingLeases.update(survey, alive);
-        restoreDetector.onSurvey(survey.incarnation());
-        if (stale.getAndSet(false)) {
-            reconciler.replaceWorkers();
-            childRuntimes.clear();
-            // MUST precede starting any worker: the log reuses positions after a restore, and the old cache holds the
-            // previous incarnation's records there.
-            logCache = new LogCache(engineConfig.settings());
-            cursorContext = cursorContext(logCache);
-        }
-        leaseResources = leaseResources.of(
-                survey.layout(), childRegistry.all(), survey.incarnation().no());
-        if (nodeCapabilities.replaced(leaseResources.replaced())) {
-            changed();
-        }
-        engineConfig.memoryBudget().divideAmong(leaseResources.cursors());
-        declarationDriftMonitor.compare(survey.layout(), childRegistry.names());
-        if (!membership.isWithdrawn()) { // a node must not raise an alert for its own shutdown
-            unownedChildMonitor.compare(survey.layout(), alive, platform.nanoTime());
-        }
-        if (nodeCapabilities.hasUnknownFilters()) { // the whole queue may be waiting for an instance to change
-            refreshCapabilities();
-        }
-        for (CursorWorker<T> worker : cursors.values()) {
-            StreamPartition partition = worker.partition();
-            long behind = survey.heads().getOrDefault(partition, 0L) - worker.position();
-            listener.lag(worker.child(), partition.partition(), Math.max(0, behind));
-            if (survey.asked().contains(new Asked(worker.attachment().no(), partition.partition()))) {
-                worker.parkedRequestArrived();
-            }
-        }
-        survey.heads().forEach(logCache::grown);
-    }
-
-    /**
-     * Runs periodic housekeeping. Only the owner of the retention lease cleans up, so that nodes do not repeat the
-     * work.
-     */
-    @Override
-    public void sweep() {
-        refreshCapabilities();
-        drillScheduler.run();
-        if (!ownsRetention) {
-            return;
-        }
-        restoreDetector.sweep();
-        Swept swept = store.attachments().sweep(SWEEP_BATCH_SIZE);
-        if (swept.rows() > 0) {
-            LOG.info("swept rows={} that no longer belonged to any attachment", swept.rows());
-        }
-        if (swept.records() > 0) {
-            LOG.warn(
-                    "removed records={} that were published to a deleted stream: some process still appends to it; those"
-                            + " events are in the history and reached no child",
-                    swept.records());
         }
     }
 }

@@ -2,18 +2,22 @@
 package dev.fanout.internal.engine;
 
 import dev.fanout.FanoutListener.WakeSource;
-import dev.fanout.internal.cluster.LeaseResources;
+import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.relay.RelayWorker;
 import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.spi.Lease;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Tracks this node's relays by lane, and wakes them when rows are appended. Thread-safe. */
+/** Creates the relays of the lanes that this node owns, and wakes them when rows are appended. Thread-safe. */
 final class LocalRelays {
 
     private final Map<String, Relay> relays = new ConcurrentHashMap<>();
+    private final NodeContext<?> node;
+    private volatile boolean othersAlive = true;
 
-    private record Relay(RelayWorker worker, WorkerRunner workerRunner) {
+    private record Relay(int lane, RelayWorker worker, WorkerRunner workerRunner) {
 
         void notified(WakeSource source) {
             if (worker.notified(source)) {
@@ -26,17 +30,39 @@ final class LocalRelays {
         }
     }
 
-    void add(String resource, RelayWorker worker, WorkerRunner workerRunner) {
-        relays.put(resource, new Relay(worker, workerRunner));
+    LocalRelays(NodeContext<?> node) {
+        this.node = node;
     }
 
-    /** Returns whether the resource had a relay. */
-    boolean remove(String resource) {
-        Relay relay = relays.remove(resource);
+    WorkerRunner begin(Lease lease, int lane, LogCache logCache) {
+        RelayWorker worker = new RelayWorker(
+                lease,
+                lane,
+                node.store().outbox(),
+                node.store().wakes(),
+                logCache,
+                node.config().settings(),
+                node.store().platform(),
+                node.config().listener(),
+                node.leaseGuard(),
+                () -> othersAlive);
+        WorkerRunner workerRunner = node.runner(worker);
+        relays.put(lease.resource(), new Relay(lane, worker, workerRunner));
+        return workerRunner;
+    }
+
+    /** Cleans up after the lease's relay, if it had one. */
+    void ended(Lease lease) {
+        Relay relay = relays.remove(lease.resource());
         if (relay != null) {
             relay.worker().storeFinalFrontier();
+            // While this node holds the lane's wake lock, the next relay cannot take it and never sleeps.
+            node.store().wakes().letGo(relay.lane());
         }
-        return relay != null;
+    }
+
+    void setOthersAlive(boolean othersAlive) {
+        this.othersAlive = othersAlive;
     }
 
     /** Wakes all relays after a commit in an unknown lane. */
@@ -46,7 +72,7 @@ final class LocalRelays {
 
     /** Wakes the relay of a lane after a commit. */
     void notified(int lane, WakeSource source) {
-        Relay relay = relays.get(LeaseResources.lane(lane));
+        Relay relay = relays.get(Resource.Lane.name(lane));
         if (relay != null) {
             relay.notified(source);
         }

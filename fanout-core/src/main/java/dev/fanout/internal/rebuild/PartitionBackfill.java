@@ -97,7 +97,8 @@ public final class PartitionBackfill<T> {
     }
 
     private static BackfillCutoff backfillCutoff(Target target, Store<?> store) {
-        return new BackfillCutoff(store.history(), store.cursors(), target.upstream(), target.partition(), target.serving());
+        return new BackfillCutoff(
+                store.history(), store.cursors(), target.upstream(), target.partition(), target.serving());
     }
 
     private static Settings withFastRetries(Settings settings) {

@@ -9,7 +9,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.internal.cluster.DrainingLeases;
-import dev.fanout.internal.cluster.LeaseResources;
+import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.runtime.LeaseGuard;
@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the store's transaction handle
  */
-public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry) {
+public record RebuildWorkerFactory<T>(
+        Store<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry, DrainingLeases drainingLeases) {
 
     private static final SafeLogger LOG = SafeLogger.of(RebuildWorkerFactory.class);
 
@@ -49,7 +50,7 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
     public Worker withBackfill(
             Worker cursor,
             Lease lease,
-            LeaseResources.Child<T> child,
+            Resource.Partition<T> child,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
             Supplier<Layout> layout) {
@@ -91,7 +92,7 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
 
     private @Nullable Worker shadowCursor(
             Lease lease,
-            LeaseResources.Child<T> child,
+            Resource.Partition<T> child,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
             Layout layout) {
@@ -109,7 +110,7 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
     }
 
     private static <T> PartitionBackfill.Target target(
-            Lease lease, LeaseResources.Child<T> child, Rebuilding rebuild, DeliveryPath deliveryPath, Layout layout) {
+            Lease lease, Resource.Partition<T> child, Rebuilding rebuild, DeliveryPath deliveryPath, Layout layout) {
         Layout.Stream stream = layout.stream(child.attachment().stream()).orElseThrow();
         int partition = child.partition().partition();
         return new PartitionBackfill.Target(
@@ -132,17 +133,12 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
     }
 
     /** Creates the coordinator of a rebuild. */
-    public Worker coordinator(
-            Lease lease,
-            LeaseResources.Rebuild<T> rebuild,
-            LeaseGuard leaseGuard,
-            Layout layout,
-            DrainingLeases drainingLeases) {
+    public Worker coordinator(Lease lease, Resource.Rebuild<T> rebuild, LeaseGuard leaseGuard, Layout layout) {
         return new RebuildCoordinator(
                 lease,
                 rebuild.rebuild(),
                 store.history(),
-                new ProjectionStore(rebuild.spec(), rebuild.rebuild(), layout, drainingLeases),
+                new ProjectionStore(rebuild.spec(), rebuild.rebuild(), layout),
                 engineConfig.settings(),
                 drainingLeases.longestLease(),
                 store.platform(),
@@ -154,10 +150,8 @@ public record RebuildWorkerFactory<T>(Store<T> store, EngineConfig<T> engineConf
         private final ChildSpec<T> child;
         private final Rebuilding rebuild;
         private final Layout layout;
-        private final DrainingLeases drainingLeases;
 
-        ProjectionStore(ChildSpec<T> child, Rebuilding rebuild, Layout layout, DrainingLeases drainingLeases) {
-            this.drainingLeases = drainingLeases;
+        ProjectionStore(ChildSpec<T> child, Rebuilding rebuild, Layout layout) {
             this.child = child;
             this.rebuild = rebuild;
             this.layout = layout;

@@ -20,15 +20,17 @@ public final class StartPositions {
                 .beginning(child.child())
                 .map(History.Beginning::lastEntity)
                 .orElse(0L);
-        boolean complete = older == 0 || (beganAtZero(store, layout, child)
-                && DeliveryPath.upstream(layout, child).stream().allMatch(parent -> beganAtZero(store, layout, parent)));
+        boolean complete = older == 0
+                || (beganAtZero(store, layout, child)
+                        && DeliveryPath.upstream(layout, child).stream()
+                                .allMatch(parent -> beganAtZero(store, layout, parent)));
         return complete ? 0 : older;
     }
 
     private static boolean beganAtZero(Store<?> store, Layout layout, Attachment child) {
         Layout.Stream stream = layout.stream(child.stream()).orElseThrow();
         return IntStream.range(0, stream.partitions())
-                        .mapToObj(partition -> store.cursors().cursor(child, partition))
-                        .allMatch(cursor -> cursor.position() == cursor.counts().sum());
+                .mapToObj(partition -> store.cursors().cursor(child, partition))
+                .allMatch(cursor -> cursor.position() == cursor.counts().sum());
     }
 }

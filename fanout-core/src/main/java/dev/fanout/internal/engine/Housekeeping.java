@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.engine;
+
+import dev.fanout.internal.cluster.DeclarationDriftMonitor;
+import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.cluster.RestoreDetector;
+import dev.fanout.internal.cluster.UnownedChildMonitor;
+import dev.fanout.internal.rebuild.DrillScheduler;
+import dev.fanout.internal.retention.RetentionWorker;
+import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.spi.Attachments.Swept;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Leases.Incarnation;
+import dev.fanout.spi.Leases.Node;
+import java.util.List;
+
+/**
+ * Runs a node's periodic checks and cleanup, and creates its retention worker. Only the owner of the retention lease
+ * cleans up, so that nodes do not repeat the work.
+ */
+final class Housekeeping<T> {
+
+    private static final SafeLogger LOG = SafeLogger.of(Housekeeping.class);
+    private static final int SWEEP_BATCH_SIZE = 10_000;
+
+    private final NodeContext<T> node;
+    private final ChildRegistry<T> childRegistry;
+    private final DrillScheduler<T> drillScheduler;
+    private final RestoreDetector restoreDetector;
+    private final DeclarationDriftMonitor declarationDriftMonitor;
+    private final UnownedChildMonitor unownedChildMonitor;
+    private volatile boolean ownsRetention;
+
+    Housekeeping(NodeContext<T> node, ChildRegistry<T> childRegistry, Runnable onRestore) {
+        EngineConfig<T> config = node.config();
+        this.node = node;
+        this.childRegistry = childRegistry;
+        this.drillScheduler = new DrillScheduler<>(node.store(), config, childRegistry);
+        this.restoreDetector = new RestoreDetector(node.store().attachments(), config.listener(), onRestore);
+        this.declarationDriftMonitor = new DeclarationDriftMonitor(childRegistry.names());
+        this.unownedChildMonitor = new UnownedChildMonitor(config.settings().leaseLength(), config.listener());
+    }
+
+    WorkerRunner beginRetention(Lease lease) {
+        ownsRetention = true;
+        return node.runner(new RetentionWorker(
+                lease,
+                node.store().retention(),
+                node.layout(),
+                node.config().settings(),
+                node.store().platform(),
+                node.leaseGuard()));
+    }
+
+    void ended(Lease lease) {
+        if (lease.resource().equals(Resource.Retention.NAME)) {
+            ownsRetention = false;
+        }
+    }
+
+    void detectRestore(Incarnation incarnation) {
+        restoreDetector.onSurvey(incarnation);
+    }
+
+    /** Reports the children that are not attached as declared here, and those that no live node can run. */
+    void checkChildren(Layout layout, List<Node> alive, boolean stopping) {
+        declarationDriftMonitor.compare(layout, childRegistry.names());
+        if (!stopping) { // a node must not raise an alert for its own shutdown
+            unownedChildMonitor.compare(layout, alive, node.store().platform().nanoTime());
+        }
+    }
+
+    /** Starts the drills that are due, and removes rows that belong to no attachment. */
+    void sweep() {
+        drillScheduler.run();
+        if (!ownsRetention) {
+            return;
+        }
+        restoreDetector.sweep();
+        Swept swept = node.store().attachments().sweep(SWEEP_BATCH_SIZE);
+        if (swept.rows() > 0) {
+            LOG.info("swept rows={} that no longer belonged to any attachment", swept.rows());
+        }
+        if (swept.records() > 0) {
+            LOG.warn(
+                    "removed records={} that were published to a deleted stream: some process still appends to it; those"
+                            + " events are in the history and reached no child",
+                    swept.records());
+        }
+    }
+}

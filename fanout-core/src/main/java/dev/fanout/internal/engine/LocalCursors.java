@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.engine;
+
+import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.cursor.ChildRuntime;
+import dev.fanout.internal.cursor.CursorContext;
+import dev.fanout.internal.cursor.CursorWorker;
+import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.LogCache;
+import dev.fanout.internal.rebuild.RebuildWorkerFactory;
+import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Leases.Asked;
+import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.StreamPartition;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the cursor workers of the partitions that this node owns, and holds the caches that they share. */
+final class LocalCursors<T> {
+
+    private final NodeContext<T> node;
+    private final CursorStores<T> cursorStores;
+    private final ChildRuntimes<T> childRuntimes;
+    private final RebuildWorkerFactory<T> rebuilds;
+    private final Map<String, CursorWorker<T>> cursors = new ConcurrentHashMap<>();
+    private volatile CursorContext context;
+    private volatile boolean listening;
+
+    LocalCursors(
+            NodeContext<T> node,
+            ChildRuntimes<T> childRuntimes,
+            RebuildWorkerFactory<T> rebuilds,
+            CursorContext context) {
+        this.node = node;
+        this.cursorStores = CursorStores.of(node.store());
+        this.childRuntimes = childRuntimes;
+        this.rebuilds = rebuilds;
+        this.context = context;
+    }
+
+    WorkerRunner begin(Lease lease, Resource.Partition<T> child) {
+        ChildRuntime<T> childRuntime = childRuntimes.of(child);
+        RunnerReference runnerReference = new RunnerReference();
+        CursorWorker<T> worker = new CursorWorker<>(
+                lease,
+                child.attachment(),
+                child.partition(),
+                cursorStores,
+                childRuntime,
+                context,
+                runnerReference::signal);
+        WorkerRunner workerRunner =
+                node.runner(rebuilds.withBackfill(worker, lease, child, childRuntime, context, node.layout()));
+        runnerReference.workerRunner = workerRunner;
+        // Register the worker before reading the flag, so that it cannot miss a change.
+        cursors.put(lease.resource(), worker);
+        worker.setTrusted(listening);
+        if (!listening) {
+            // The cache may hold records that a crash has undone. New reads MUST NOT be joined to those.
+            worker.invalidate();
+        }
+        logCache().add(worker);
+        return workerRunner;
+    }
+
+    /** Breaks the construction cycle between a worker and the runner that it signals. */
+    private static final class RunnerReference {
+        private volatile @Nullable WorkerRunner workerRunner;
+
+        void signal() {
+            WorkerRunner known = workerRunner;
+            if (known != null) {
+                known.signal();
+            }
+        }
+    }
+
+    /** Unregisters the lease's cursor worker, if it had one. */
+    void ended(Lease lease) {
+        CursorWorker<T> worker = cursors.remove(lease.resource());
+        if (worker != null) {
+            logCache().remove(worker);
+        }
+    }
+
+    boolean runs(String child, int partition) {
+        return cursors.containsKey(Resource.Partition.name(child, partition));
+    }
+
+    LogCache logCache() {
+        return context.logCache();
+    }
+
+    /**
+     * Gives later workers empty caches. After a restore this MUST precede starting any worker: the log reuses
+     * positions, and the old cache holds the previous incarnation's records there.
+     */
+    void replaceCaches() {
+        childRuntimes.clear();
+        context = context.with(new LogCache(context.settings()), context.settings());
+    }
+
+    void parkedRequestArrived() {
+        cursors.values().forEach(CursorWorker::parkedRequestArrived);
+    }
+
+    void connected() {
+        listening = true;
+        for (CursorWorker<T> worker : cursors.values()) {
+            worker.invalidate();
+            worker.setTrusted(true);
+        }
+    }
+
+    void disconnected() {
+        listening = false;
+        for (CursorWorker<T> worker : cursors.values()) {
+            worker.setTrusted(false);
+            worker.invalidate();
+        }
+    }
+
+    /** Reports each cursor's lag, and passes on the requests and log heads whose notifications may have been lost. */
+    void onSurvey(Survey survey) {
+        for (CursorWorker<T> worker : cursors.values()) {
+            StreamPartition partition = worker.partition();
+            long behind = survey.heads().getOrDefault(partition, 0L) - worker.position();
+            node.config().listener().lag(worker.child(), partition.partition(), Math.max(0, behind));
+            if (survey.asked().contains(new Asked(worker.attachment().no(), partition.partition()))) {
+                worker.parkedRequestArrived();
+            }
+        }
+        survey.heads().forEach(logCache()::grown);
+    }
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.engine;
+
+import dev.fanout.internal.runtime.LeaseGuard;
+import dev.fanout.internal.runtime.OutageTracker;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Store;
+import java.util.function.Supplier;
+
+/**
+ * The collaborators that all worker factories of a node need.
+ *
+ * @param layout supplies the layout as of the last survey
+ */
+record NodeContext<T>(
+        Store<T> store,
+        EngineConfig<T> config,
+        LeaseGuard leaseGuard,
+        OutageTracker outageTracker,
+        Supplier<Layout> layout) {
+
+    /** Returns a runner for a worker, without starting it. */
+    WorkerRunner runner(Worker worker) {
+        return new WorkerRunner(store.platform(), worker, outageTracker);
+    }
+}
