@@ -8,6 +8,7 @@ import dev.fanout.Status;
 import dev.fanout.Status.Lag;
 import dev.fanout.Status.State;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
@@ -232,7 +233,7 @@ public final class LagMonitor implements Worker {
     }
 
     private Status.Lane classify(Lane lane, long now) {
-        State state = lagTrend(resource(lane.lane())).classify(now, lane.waiting(), lane.age());
+        State state = lagTrend(Resource.Lane.name(lane.lane())).classify(now, lane.waiting(), lane.age());
         return new Status.Lane(
                 lane.lane(),
                 new Lag(lane.waiting(), lane.age(), isAlive(lane, now) ? state : State.STUCK),
@@ -276,7 +277,8 @@ public final class LagMonitor implements Worker {
     private Lag lag(Place place, long now) {
         Duration age = age(place, now);
         long level = place.due() - place.ofHistory().examined();
-        State state = lagTrend(resource(place.child(), place.partition())).classify(now, level, age);
+        State state = lagTrend(Resource.Partition.name(place.child(), place.partition()))
+                .classify(now, level, age);
         return new Lag(place.due() + place.ofHistory().unfilled(), age, state);
     }
 
@@ -285,7 +287,7 @@ public final class LagMonitor implements Worker {
      * the age is at least the time for which the cursor has been seen at its position.
      */
     private Duration age(Place place, long now) {
-        String resource = resource(place.child(), place.partition());
+        String resource = Resource.Partition.name(place.child(), place.partition());
         long position = place.cursor().position();
         Stall known = stalls.get(resource);
         if (place.due() == 0) {
@@ -304,17 +306,10 @@ public final class LagMonitor implements Worker {
 
     private static Map<String, Lag> lags(List<Status.Lane> lanes, List<Status.Child> children) {
         return Stream.concat(
-                        lanes.stream().map(lane -> Map.entry(resource(lane.lane()), lane.lag())),
+                        lanes.stream().map(lane -> Map.entry(Resource.Lane.name(lane.lane()), lane.lag())),
                         children.stream()
-                                .map(child -> Map.entry(resource(child.child(), child.partition()), child.lag())))
+                                .map(child -> Map.entry(
+                                        Resource.Partition.name(child.child(), child.partition()), child.lag())))
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
-    }
-
-    private static String resource(int lane) {
-        return "lane/" + lane;
-    }
-
-    private static String resource(String child, int partition) {
-        return "child/" + child + "/" + partition;
     }
 }
