@@ -5,6 +5,8 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.cursor.SlabSelector.Lookahead;
+import dev.fanout.internal.cursor.SlabSelector.Selection;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.Delivery;
 import dev.fanout.internal.delivery.DeliveryResult;
@@ -14,12 +16,16 @@ import dev.fanout.internal.delivery.RetryTracker;
 import dev.fanout.internal.delivery.RetryTracker.Poison;
 import dev.fanout.internal.delivery.SlabPlan;
 import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.SlabPlanner;
 import dev.fanout.internal.delivery.SlabSizer;
 import dev.fanout.internal.log.CacheInvalidation;
 import dev.fanout.internal.log.CursorStores;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
+import dev.fanout.internal.log.RecordSource;
+import dev.fanout.internal.lookahead.DeliveryOrder;
+import dev.fanout.internal.lookahead.TenantLookahead;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
@@ -44,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li><b>Select</b> a batch at the cursor ({@link SlabSelector}).
  *   <li><b>Plan</b> it, dropping the records that the filter or the gate rejects ({@link SlabPlanner}).
- *   <li><b>Deliver</b> the rest and wait for every acknowledgement ({@link DeliveryAttempt}).
+ *   <li><b>Deliver</b> the rest in {@link DeliveryOrder}, and wait for every acknowledgement ({@link DeliveryAttempt}).
  *   <li><b>Checkpoint</b> the gates and the cursor, fenced by the lease ({@link SlabCheckpointer}). A transactional projection
  *       commits its checkpoint during delivery, together with its own writes.
  * </ol>
@@ -83,6 +89,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     private final CursorState<T> cursorState;
     private final PartitionReader partitionReader;
     private final SlabSelector slabSelector;
+    private final DeliveryOrder deliveryOrder;
     private final ParkedRedelivery<T> parkedRedelivery;
     private final RetryTracker retryTracker;
     private final SlabSizer slabSizer;
@@ -132,7 +139,10 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
                 () -> leaseGuard.holds(lease),
                 platform);
         this.filterRunner = new FilterRunner(
-                childRuntime.childFilter(), childRuntime.pathFilter(), projectionInvoker, cursorStores.isPaged());
+                childRuntime.childFilter(),
+                childRuntime.pathFilter(),
+                projectionInvoker,
+                cursorStores.source() == RecordSource.HISTORY);
         MemoryBudget memoryBudget = cursorContext.memoryBudget();
         this.parkedRedelivery = new ParkedRedelivery<>(
                 attachment,
@@ -151,8 +161,11 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         this.retryTracker = new RetryTracker(childRuntime.childHealth(), settings, backoff);
         this.slabSizer = new SlabSizer(memoryBudget, FIRST_BATCH);
         this.partitionReader = new PartitionReader(partition, attachment, cursorStores, logCache);
+        TenantLookahead tenantLookahead = new TenantLookahead(partitionReader, settings, memoryBudget, platform);
+        this.deliveryOrder = new DeliveryOrder(tenantLookahead, platform);
         this.slabSelector = new SlabSelector(
                 partitionReader,
+                tenantLookahead,
                 settings,
                 memoryBudget,
                 slabSizer,
@@ -224,7 +237,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
             return NextStep.idleFor(left);
         }
         try {
-            if (!partitionReader.isTrusted() && !cursorState.isAsStored()) {
+            if (partitionReader.source().needsVerification() && !cursorState.isAsStored()) {
                 invalidate();
             }
             if (cacheInvalidation.isRequested()) {
@@ -303,7 +316,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
 
     /** Runs the pipeline once: select, plan, deliver, checkpoint. */
     private NextStep processBatch() throws Exception {
-        SlabSelector.Selection selection = select();
+        Selection selection = select();
         if (selection.records().isEmpty()) {
             pacer.recordBatch(false);
             return selection.dueIn().map(pacer::sleep).map(NextStep::after).orElse(NextStep.ON_SIGNAL);
@@ -311,25 +324,34 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         if (pacer.tryLinger(selection.records().size(), slabSizer.records())) {
             return NextStep.after(settings.linger());
         }
-        pacer.recordBatch(!selection.hasLookahead() && selection.slab() >= slabSizer.records());
+        pacer.recordBatch(selection.lookahead() == Lookahead.NONE && selection.slab() >= slabSizer.records());
 
         Batch<T> batch = plan(selection);
         DeliveryAttempt<T> attempt = deliver(batch);
         Progress progress = checkpoint(batch, attempt);
 
-        slabSelector.took(selection, attempt, platform.nanoTime() - batch.begun());
+        long nanos = platform.nanoTime() - batch.begun();
+        slabSelector.took(selection, attempt, nanos);
+        deliveryOrder.recordOverhead(nanos - attempt.deliveryNanos());
         return scheduleNext(batch, attempt, progress);
     }
 
-    private SlabSelector.Selection select() {
+    private Selection select() {
         retryTracker.dropSettled(cursorState.cursor().position(), cursorState.ahead());
         return slabSelector.select(cursorState, retryTracker);
     }
 
-    private Batch<T> plan(SlabSelector.Selection selection) {
+    private Batch<T> plan(Selection selection) {
         long begun = platform.nanoTime();
         SlabPlanner planner = new SlabPlanner(
-                selection, filterRunner, cursorState, retryTracker, childRuntime.latestOnly(), platform, begun);
+                selection.records(),
+                selection.slab(),
+                filterRunner,
+                cursorState,
+                retryTracker,
+                childRuntime.latestOnly(),
+                platform,
+                begun);
         SlabPlan plan = planner.plan();
         SlabCheckpointer<T> checkpointer = new SlabCheckpointer<>(
                 plan, cursorState, childRuntime, this::onCheckpoint, parkedRedelivery.parkedUpTo(plan.first()));
@@ -337,7 +359,9 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     }
 
     private DeliveryAttempt<T> deliver(Batch<T> batch) throws Exception {
-        Iterator<List<Due>> chunks = slabSelector.chunks(batch.planner(), retryTracker.entities());
+        Iterator<List<Due>> chunks = batch.selection().lookahead() == Lookahead.TENANT
+                ? deliveryOrder.timeSliced(batch.planner())
+                : deliveryOrder.inBulk(batch.plan(), retryTracker.entities());
         DeliveryAttempt<T> attempt = new DeliveryAttempt<>(
                 batch.plan(),
                 chunks,
@@ -353,7 +377,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     /** Parks poison entities, and stores whatever the delivery has not already committed. */
     private Progress checkpoint(Batch<T> batch, DeliveryAttempt<T> attempt) {
         SlabPlan plan = batch.plan();
-        List<Poison> poison = parkPoison(plan, attempt, batch.begun());
+        List<Poison> poison = parkPoison(batch, attempt);
         if (plan.needsCheckpoint(cursorState.cursor().position()) || !poison.isEmpty()) {
             Advance step = batch.checkpointer()
                     .checkpoint(poison.stream().map(Poison::blocked).toList());
@@ -380,11 +404,12 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     }
 
     /** Selects the entities to park, and marks them as parked in the plan. */
-    private List<Poison> parkPoison(SlabPlan plan, DeliveryAttempt<T> deliveryAttempt, long begun) {
+    private List<Poison> parkPoison(Batch<T> batch, DeliveryAttempt<T> deliveryAttempt) {
+        SlabPlan plan = batch.plan();
         boolean alone =
                 !deliveryAttempt.hasSucceeded() && slabSelector.isTooQuiet(plan, retryTracker, attachment.isCopy());
-        boolean cramped = !deliveryAttempt.hasSucceeded() && slabSelector.isFull(cursorState);
-        List<Poison> poison = retryTracker.takePoison(plan, begun, platform.nanoTime(), alone, cramped);
+        boolean cramped = !deliveryAttempt.hasSucceeded() && slabSelector.isFull(batch.selection(), cursorState);
+        List<Poison> poison = retryTracker.takePoison(plan, batch.begun(), platform.nanoTime(), alone, cramped);
         poison.forEach(one -> plan.park(one.record().entityNo()));
         return poison;
     }
@@ -413,8 +438,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     }
 
     /** A planned batch. {@code begun} is the monotonic time at which planning started. */
-    private record Batch<T>(
-            SlabSelector.Selection selection, SlabPlanner planner, SlabCheckpointer<T> checkpointer, long begun) {
+    private record Batch<T>(Selection selection, SlabPlanner planner, SlabCheckpointer<T> checkpointer, long begun) {
 
         SlabPlan plan() {
             return planner.plan();

@@ -11,29 +11,23 @@ import dev.fanout.internal.delivery.SlabPlan.Due;
 import dev.fanout.internal.delivery.SlabSizer;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
-import dev.fanout.internal.lookahead.CallSizer;
+import dev.fanout.internal.log.RecordSource;
 import dev.fanout.internal.lookahead.RetryLookahead;
-import dev.fanout.internal.lookahead.TenantInterleaver;
 import dev.fanout.internal.lookahead.TenantLookahead;
-import dev.fanout.internal.lookahead.TimeSlice;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Selects the records of a cursor's next step, normally the next batch.
  *
- * <p>If several tenants share a slow child, it interleaves them ({@link TenantInterleaver}), adds events of quiet
- * tenants from beyond the batch ({@link TenantLookahead}) and delivers in short {@link TimeSlice}s. This costs nothing
- * for an application without tenants or for a fast child. If entities in retry backoff fill the batch, it adds events
- * of other entities ({@link RetryLookahead}).
+ * <p>If several tenants share a slow child, it adds events of quiet tenants from beyond the batch ({@link
+ * TenantLookahead}). This costs nothing for an application without tenants or for a fast child. If entities in retry
+ * backoff fill the batch, it adds events of other entities ({@link RetryLookahead}).
  */
 final class SlabSelector {
 
@@ -43,11 +37,6 @@ final class SlabSelector {
     /** A child is slow if a full batch would take longer than this. */
     private static final long SLOW_BATCH_NANOS = Duration.ofMillis(100).toNanos();
 
-    /**
-     * Cap on the measured overhead of a step. More indicates a database stall, which does not predict the next step.
-     */
-    private static final long MAX_OVERHEAD_NANOS = Duration.ofSeconds(1).toNanos();
-
     private final PartitionReader partitionReader;
     private final Settings settings;
     private final SlabSizer slabSizer;
@@ -55,21 +44,19 @@ final class SlabSelector {
     private final RetryLookahead retryLookahead;
     private final Platform platform;
     private final int concurrency;
-    private final CallSizer callSizer = new CallSizer();
 
     private List<LogRecord> buffer = List.of();
     private boolean hasTenants;
-    private boolean isSlow;
-    private boolean timeSliced;
-    private boolean usedLookahead;
-    private boolean isBlocked;
-    private long noLookaheadUntil;
+    private long nanosPerEvent;
     private int lastTaken;
-    private long overheadNanos;
+    private long noLookaheadUntil;
 
-    /** Creates a selector. {@code atOnce} is the child's concurrency. */
+    /** Not part of the {@link Selection}, because a failed read returns none. */
+    private boolean usedLookahead;
+
     SlabSelector(
             PartitionReader partitionReader,
+            TenantLookahead tenantLookahead,
             Settings settings,
             MemoryBudget memoryBudget,
             SlabSizer slabSizer,
@@ -80,8 +67,15 @@ final class SlabSelector {
         this.slabSizer = slabSizer;
         this.platform = platform;
         this.concurrency = concurrency;
-        this.tenantLookahead = new TenantLookahead(partitionReader, settings, memoryBudget, platform);
+        this.tenantLookahead = tenantLookahead;
         this.retryLookahead = new RetryLookahead(partitionReader, settings, memoryBudget);
+    }
+
+    /** The policy that selected a step's records. With lookahead, the step may deliver only some of them. */
+    enum Lookahead {
+        NONE,
+        TENANT,
+        RETRY
     }
 
     /**
@@ -90,25 +84,37 @@ final class SlabSelector {
      * @param records the batch, followed by any records to deliver ahead of the cursor
      * @param slab how many leading records form the batch
      * @param dueIn if nothing is deliverable, the time until something may be, if known
-     * @param hasLookahead whether lookahead was used, so that the step may deliver only some of the records
+     * @param isBlocked whether entities in retry backoff fill the batch, and lookahead is permitted
      */
-    record Selection(List<LogRecord> records, int slab, Optional<Duration> dueIn, boolean hasLookahead) {}
+    record Selection(
+            List<LogRecord> records, int slab, Optional<Duration> dueIn, Lookahead lookahead, boolean isBlocked) {
+
+        Selection(List<LogRecord> records, int slab, Optional<Duration> dueIn, Lookahead lookahead) {
+            this(records, slab, dueIn, lookahead, false);
+        }
+
+        Selection blocked(Optional<Duration> nextDueIn) {
+            return new Selection(records, slab, nextDueIn, lookahead, true);
+        }
+    }
 
     /** Selects the records at the cursor. */
     Selection select(CursorState<?> cursorState, RetryTracker failing) {
         long position = cursorState.cursor().position();
-        boolean mayLookAhead = !partitionReader.isPaged() && position >= noLookaheadUntil;
-        timeSliced = mayLookAhead && partitionReader.isTrusted() && hasTenants && isSlow;
-        usedLookahead = timeSliced;
-        Selection selection = timeSliced ? withTenantLookahead(position, cursorState) : slab(position);
-        isBlocked =
-                mayLookAhead && RetryLookahead.isNeeded(selection.records(), failing.entities(), cursorState.ahead());
-        return isBlocked && !retryLookahead.isFull(cursorState.ahead())
+        RecordSource source = partitionReader.source();
+        boolean mayLookAhead = source.canLookAhead() && position >= noLookaheadUntil;
+        boolean isSlow = nanosPerEvent * settings.slabRecords() > SLOW_BATCH_NANOS;
+        usedLookahead = mayLookAhead && !source.needsVerification() && hasTenants && isSlow;
+        Selection selection = usedLookahead ? withTenantLookahead(position, cursorState) : slab(position);
+        return mayLookAhead && RetryLookahead.isNeeded(selection.records(), failing.entities(), cursorState.ahead())
                 ? withRetryLookahead(selection, failing, cursorState)
                 : selection;
     }
 
     private Selection withRetryLookahead(Selection selection, RetryTracker failing, CursorState<?> cursorState) {
+        if (retryLookahead.isFull(cursorState.ahead())) {
+            return selection.blocked(selection.dueIn());
+        }
         usedLookahead = true;
         List<LogRecord> slab = selection.records().subList(0, selection.slab());
         List<LogRecord> others = retryLookahead.scan(
@@ -118,22 +124,20 @@ final class SlabSelector {
                 cursorState.ahead(),
                 slabSizer.records());
         if (others.isEmpty()) {
-            return new Selection(
-                    selection.records(), selection.slab(), retryLookahead.dueIn(), selection.hasLookahead());
+            return selection.blocked(retryLookahead.dueIn());
         }
-        timeSliced = false;
         List<LogRecord> records = new ArrayList<>(slab);
         records.addAll(others);
-        return new Selection(records, selection.slab(), Optional.empty(), true);
+        return new Selection(records, selection.slab(), Optional.empty(), Lookahead.RETRY, true);
     }
 
     /** Returns whether entities in backoff fill the batch and the lookahead limit is reached. */
-    boolean isFull(CursorState<?> cursorState) {
-        return isBlocked && retryLookahead.isFull(cursorState.ahead());
+    boolean isFull(Selection selection, CursorState<?> cursorState) {
+        return selection.isBlocked() && retryLookahead.isFull(cursorState.ahead());
     }
 
     /**
-     * Returns whether there is too little traffic to distinguish poison events from an outage. A paged source cannot
+     * Returns whether there is too little traffic to distinguish poison events from an outage. A rebuild cannot
      * look ahead for other entities. A new generation uses a limit of one entity: it can wait, and must not go live by
      * parking events that an outage rejected.
      */
@@ -141,7 +145,7 @@ final class SlabSelector {
         int few = isNewGeneration ? 1 : ChildHealth.MAX_POISON_ENTITIES;
         return failing.entities().size() <= few
                 && plan.due().stream().map(Due::entityNo).distinct().count() <= few
-                && (partitionReader.isPaged() || failing.rulesOutOutage(platform.nanoTime()));
+                && (!partitionReader.source().canLookAhead() || failing.rulesOutOutage(platform.nanoTime()));
     }
 
     private Selection slab(long position) {
@@ -153,7 +157,7 @@ final class SlabSelector {
         if (concurrency > 1 && slab.records().size() >= slabSizer.records()) {
             prefetch(slab.records());
         }
-        return new Selection(slab.records(), slab.records().size(), slab.dueIn(), false);
+        return new Selection(slab.records(), slab.records().size(), slab.dueIn(), Lookahead.NONE);
     }
 
     /**
@@ -175,59 +179,22 @@ final class SlabSelector {
             slab = read.records();
             buffer = slab;
             if (slab.isEmpty()) {
-                return new Selection(slab, 0, read.dueIn(), true);
+                return new Selection(slab, 0, read.dueIn(), Lookahead.TENANT);
             }
         }
         List<LogRecord> records = new ArrayList<>(slab.subList(0, Math.min(wanted, slab.size())));
         int own = records.size();
         records.addAll(
                 tenantLookahead.beyondBatch(position, records.get(own - 1).position() + 1, cursorState.ahead()));
-        return new Selection(records, own, Optional.empty(), true);
-    }
-
-    /**
-     * Splits the plan into chunks to deliver in sequence. Entities that failed before come last: they may fail slowly,
-     * and only the success of others shows whether they are at fault.
-     *
-     * @param failing the entities in retry backoff
-     */
-    Iterator<List<Due>> chunks(SlabPlanner slabPlanner, Set<Long> failing) {
-        SlabPlan plan = slabPlanner.plan();
-        if (!timeSliced) {
-            return Stream.of(false, true)
-                    .map(again -> plan.due().stream()
-                            .filter(one -> failing.contains(one.entityNo()) == again)
-                            .toList())
-                    .filter(some -> !some.isEmpty())
-                    .flatMap(some -> TenantInterleaver.chunks(some).stream())
-                    .iterator();
-        }
-        return new TimeSlice(order(plan), callSizer, overheadNanos, rest -> withArrivals(rest, slabPlanner), platform);
-    }
-
-    private List<Due> order(SlabPlan plan) {
-        return TenantInterleaver.order(plan.unsettled(), tenantLookahead.noisyTenants());
-    }
-
-    /** Merges newly arrived records into {@code rest}. Returns the same list if there are none. */
-    private List<Due> withArrivals(List<Due> rest, SlabPlanner slabPlanner) {
-        if (!slabPlanner.isFullyFiltered()) {
-            return rest;
-        }
-        List<LogRecord> arrivals = tenantLookahead.arrivals(TenantInterleaver.tenant(rest.get(0)), slabPlanner.ahead());
-        if (arrivals.isEmpty()) {
-            return rest;
-        }
-        return slabPlanner.add(arrivals) ? order(slabPlanner.plan()) : List.of();
+        return new Selection(records, own, Optional.empty(), Lookahead.TENANT);
     }
 
     /** Records that a step took {@code nanos} in total. */
     void took(Selection selection, DeliveryAttempt<?> deliveryAttempt, long nanos) {
-        slabSizer.took(selection.hasLookahead() ? deliveryAttempt.deliveredCount() : selection.slab(), nanos);
         lastTaken = deliveryAttempt.deliveredCount();
-        overheadNanos = Math.min(nanos - deliveryAttempt.deliveryNanos(), MAX_OVERHEAD_NANOS);
+        slabSizer.took(selection.lookahead() == Lookahead.NONE ? selection.slab() : lastTaken, nanos);
         if (lastTaken > 0) {
-            isSlow = deliveryAttempt.deliveryNanos() / lastTaken * settings.slabRecords() > SLOW_BATCH_NANOS;
+            nanosPerEvent = deliveryAttempt.deliveryNanos() / lastTaken;
         }
     }
 

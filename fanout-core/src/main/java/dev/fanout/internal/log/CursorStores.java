@@ -13,20 +13,20 @@ import java.util.function.Supplier;
  * The stores that a cursor reads records from and writes checkpoints to.
  *
  * @param clock reads the database clock
- * @param isPaged whether the log must be read sequentially, which rules out lookahead
+ * @param source what {@code log} reads
  * @param <T> the transaction handle of the store
  */
 public record CursorStores<T>(
-        Log log, Cursors<T> cursors, Parked parked, Queues queues, Supplier<Instant> clock, boolean isPaged) {
+        Log log, Cursors<T> cursors, Parked parked, Queues queues, Supplier<Instant> clock, RecordSource source) {
 
     /** Returns the stores for reading the published log with the stored cursors. */
     public static <T> CursorStores<T> of(Store<T> store) {
         return new CursorStores<>(
-                store.log(), store.cursors(), store.parked(), store.queues(), store.retention()::now, false);
+                store.log(), store.cursors(), store.parked(), store.queues(), store.retention()::now, RecordSource.LOG);
     }
 
     /** Returns a copy that reads a sequential source, such as the history, in place of the log. */
     public CursorStores<T> paged(Log pages, Cursors<T> pagedCursors) {
-        return new CursorStores<>(pages, pagedCursors, parked, queues, clock, true);
+        return new CursorStores<>(pages, pagedCursors, parked, queues, clock, RecordSource.HISTORY);
     }
 }

@@ -31,8 +31,7 @@ public final class PartitionReader {
     private final LogCache logCache;
     private final ReplayMarker replayMarker;
     private final Supplier<Instant> clock;
-    private final boolean isPaged;
-    private volatile boolean isTrusted = true;
+    private volatile RecordSource source;
     private @Nullable LogRecord lastOfSlab;
     private @Nullable LogRecord furthest;
 
@@ -43,28 +42,25 @@ public final class PartitionReader {
         this.log = cursorStores.log();
         this.logCache = logCache;
         this.clock = cursorStores.clock();
-        this.isPaged = cursorStores.isPaged();
+        this.source = cursorStores.source();
         this.replayMarker = new ReplayMarker(cursorStores.cursors(), attachment, partition.partition());
     }
 
     /** Sets whether a server crash would be reported, so that cached records can be trusted until then. */
     public void setTrusted(boolean trusted) {
-        isTrusted = trusted;
+        if (source != RecordSource.HISTORY) {
+            source = trusted ? RecordSource.LOG : RecordSource.UNMONITORED_LOG;
+        }
     }
 
-    public boolean isTrusted() {
-        return isTrusted;
-    }
-
-    /** Returns whether the source must be read sequentially, which rules out lookahead. */
-    public boolean isPaged() {
-        return isPaged;
+    public RecordSource source() {
+        return source;
     }
 
     /** Reads consecutive records from a position on, at most {@code limit} records and {@code bytes} bytes. */
     public Log.Slab read(long position, int limit, int bytes) {
         Log.Slab slab = marked(readThroughCache(position, limit, bytes));
-        lastOfSlab = isTrusted ? null : last(slab);
+        lastOfSlab = source.needsVerification() ? last(slab) : null;
         return slab;
     }
 
@@ -73,8 +69,10 @@ public final class PartitionReader {
      * counts lost records.
      */
     public Log.Slab readBeyond(long position, int limit, int bytes) {
-        Log.Slab next =
-                marked(isTrusted ? readThroughCache(position, limit, bytes) : readVerified(position, limit, bytes));
+        Log.Slab next = marked(
+                source.needsVerification()
+                        ? readVerified(position, limit, bytes)
+                        : readThroughCache(position, limit, bytes));
         boolean isGone = !next.records().isEmpty() && next.records().get(0).position() > position;
         return isGone ? new Log.Slab(List.of(), Optional.empty()) : next;
     }

@@ -92,8 +92,6 @@ public final class PartitionBackfill<T> {
                 childRuntime,
                 cursorContext.with(logCache, withFastRetries(cursorContext.settings())),
                 () -> {});
-        // This worker is not notified of a lost connection, so each page starts from stored state.
-        worker.setTrusted(false);
     }
 
     private static BackfillCutoff backfillCutoff(Target target, Store<?> store) {

@@ -53,7 +53,6 @@ final class ShadowCursorWorker implements Worker {
                 childRuntime,
                 cursorContext.with(logCache, cursorContext.settings()),
                 () -> {});
-        worker.setTrusted(false);
         return new ShadowCursorWorker(worker, logCache);
     }
 

@@ -17,6 +17,7 @@ import dev.fanout.internal.lag.RecentFailures;
 import dev.fanout.internal.log.CursorStores;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
+import dev.fanout.internal.log.RecordSource;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.OutageTracker;
@@ -295,7 +296,7 @@ class CursorWorkerTest {
                 LEASE,
                 new Attachment(1, "search", "PLAIN", 1, "e", false, delay),
                 AT,
-                new CursorStores<>(store.log(), store.cursors(), store.parked(), null, null, false),
+                new CursorStores<>(store.log(), store.cursors(), store.parked(), null, null, RecordSource.LOG),
                 new ChildRuntime<>(
                         ChildSpec.<Object>named("search").of("assets").projection(projection),
                         ChildFilter.ALL,

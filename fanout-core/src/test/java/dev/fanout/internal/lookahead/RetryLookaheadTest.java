@@ -11,6 +11,7 @@ import dev.fanout.internal.log.CursorStores;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
+import dev.fanout.internal.log.RecordSource;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
@@ -35,7 +36,7 @@ class RetryLookaheadTest {
             new PartitionReader(
                     AT,
                     SEARCH,
-                    new CursorStores<>(store.log, store.cursors(), store.parked(), null, null, false),
+                    new CursorStores<>(store.log, store.cursors(), store.parked(), null, null, RecordSource.LOG),
                     new LogCache(settings)),
             settings,
             new MemoryBudget(settings));

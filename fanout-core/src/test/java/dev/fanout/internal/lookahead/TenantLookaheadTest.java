@@ -15,6 +15,7 @@ import dev.fanout.internal.log.CursorStores;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
+import dev.fanout.internal.log.RecordSource;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
@@ -39,7 +40,10 @@ class TenantLookaheadTest {
     private final LogCache logCache = new LogCache(settings);
     private final TenantLookahead tenantLookahead = new TenantLookahead(
             new PartitionReader(
-                    AT, SEARCH, new CursorStores<>(log, store.cursors(), store.parked(), null, null, false), logCache),
+                    AT,
+                    SEARCH,
+                    new CursorStores<>(log, store.cursors(), store.parked(), null, null, RecordSource.LOG),
+                    logCache),
             settings,
             new MemoryBudget(settings),
             platform);

@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.cursor;
+package dev.fanout.internal.delivery;
 
 import dev.fanout.Outcome;
-import dev.fanout.internal.delivery.CursorState;
-import dev.fanout.internal.delivery.Disposition;
-import dev.fanout.internal.delivery.FilterRunner;
-import dev.fanout.internal.delivery.RetryTracker;
-import dev.fanout.internal.delivery.SlabPlan;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
@@ -22,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Builds the {@link SlabPlan} of one step by applying the child's filter and the gates to the selected records,
  * including those that arrive during delivery.
  */
-final class SlabPlanner {
+public final class SlabPlanner {
 
     private final FilterRunner filterRunner;
     private final CursorState<?> cursorState;
@@ -40,11 +35,13 @@ final class SlabPlanner {
     /**
      * Plans the selected records.
      *
+     * @param slab how many leading records form the batch
      * @param latestOnly whether to skip an event that a newer one in the batch supersedes
      * @param begun the start of the step, in monotonic nanoseconds
      */
-    SlabPlanner(
-            SlabSelector.Selection selection,
+    public SlabPlanner(
+            List<LogRecord> records,
+            int slab,
             FilterRunner filterRunner,
             CursorState<?> cursorState,
             RetryTracker retryTracker,
@@ -57,25 +54,24 @@ final class SlabPlanner {
         this.platform = platform;
         this.settled = new HashMap<>(cursorState.ahead());
         retryTracker.inBackoff(begun).forEach(entity -> deferredFrom.put(entity, 0L));
-        FilterRunner.FilterResult filtered = filter(selection.records());
+        FilterRunner.FilterResult filtered = filter(records);
         List<LogRecord> seen = filtered.examined();
-        this.fullyFiltered = seen.size() == selection.records().size();
-        this.plan = new SlabPlan(seen, selection.slab(), settled, gatesOf(seen), this::isDeferred, latestOnly);
+        this.fullyFiltered = seen.size() == records.size();
+        this.plan = new SlabPlan(seen, slab, settled, gatesOf(seen), this::isDeferred, latestOnly);
         recordFilterFailures(filtered);
     }
 
-    SlabPlan plan() {
+    public SlabPlan plan() {
         return plan;
     }
 
     /** Returns the filter's last failure, or null. */
-    @Nullable
-    Outcome refusal() {
+    public @Nullable Outcome refusal() {
         return refusal;
     }
 
     /** Returns the records settled ahead of the cursor before this step, by position. */
-    Map<Long, Disposition> ahead() {
+    public Map<Long, Disposition> ahead() {
         return cursorState.ahead();
     }
 
@@ -83,7 +79,7 @@ final class SlabPlanner {
      * Returns whether the filter saw every record. If not, no records may be added, because they would precede the
      * unfiltered ones.
      */
-    boolean isFullyFiltered() {
+    public boolean isFullyFiltered() {
         return fullyFiltered;
     }
 
@@ -91,9 +87,9 @@ final class SlabPlanner {
      * Adds records to deliver ahead of the cursor.
      *
      * @param arrivals records positioned after all planned ones
-     * @return whether the filter saw all of them, as in {@link #fullyFiltered}
+     * @return whether the filter saw all of them, as in {@link #isFullyFiltered}
      */
-    boolean add(List<LogRecord> arrivals) {
+    public boolean add(List<LogRecord> arrivals) {
         FilterRunner.FilterResult filtered = filter(arrivals);
         List<LogRecord> seen = filtered.examined();
         plan.add(seen, settled, gatesOf(seen), this::isDeferred);

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.lookahead;
+
+import dev.fanout.internal.delivery.SlabPlan;
+import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.SlabPlanner;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Platform;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Orders the planned events of a step, and splits them into chunks to deliver in sequence. */
+public final class DeliveryOrder {
+
+    /** Cap on the measured overhead. More indicates a database stall, which does not predict the next step. */
+    private static final long MAX_OVERHEAD_NANOS = Duration.ofSeconds(1).toNanos();
+
+    private final TenantLookahead tenantLookahead;
+    private final Platform platform;
+    private final CallSizer callSizer = new CallSizer();
+    private long overheadNanos;
+
+    public DeliveryOrder(TenantLookahead tenantLookahead, Platform platform) {
+        this.tenantLookahead = tenantLookahead;
+        this.platform = platform;
+    }
+
+    /**
+     * Returns all events in a few large chunks. The {@code failing} entities come last: they may fail slowly, and only
+     * the success of others shows whether they are at fault.
+     */
+    public Iterator<List<Due>> inBulk(SlabPlan plan, Set<Long> failing) {
+        return Stream.of(false, true)
+                .map(again -> plan.due().stream()
+                        .filter(one -> failing.contains(one.entityNo()) == again)
+                        .toList())
+                .filter(some -> !some.isEmpty())
+                .flatMap(some -> TenantInterleaver.chunks(some).stream())
+                .iterator();
+    }
+
+    /** Returns the events of one {@link TimeSlice}, which adds newly arrived records to the plan as it runs. */
+    public Iterator<List<Due>> timeSliced(SlabPlanner planner) {
+        return new TimeSlice(order(planner), callSizer, overheadNanos, rest -> withArrivals(rest, planner), platform);
+    }
+
+    /** Records the time that a step spent outside delivery calls. */
+    public void recordOverhead(long nanos) {
+        overheadNanos = Math.min(nanos, MAX_OVERHEAD_NANOS);
+    }
+
+    private List<Due> order(SlabPlanner planner) {
+        return TenantInterleaver.order(planner.plan().unsettled(), tenantLookahead.noisyTenants());
+    }
+
+    /** Merges newly arrived records into {@code rest}. Returns the same list if there are none. */
+    private List<Due> withArrivals(List<Due> rest, SlabPlanner planner) {
+        if (!planner.isFullyFiltered()) {
+            return rest;
+        }
+        List<LogRecord> arrivals = tenantLookahead.arrivals(TenantInterleaver.tenant(rest.get(0)), planner.ahead());
+        if (arrivals.isEmpty()) {
+            return rest;
+        }
+        return planner.add(arrivals) ? order(planner) : List.of();
+    }
+}
