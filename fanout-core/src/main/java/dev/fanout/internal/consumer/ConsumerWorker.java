@@ -6,9 +6,10 @@ import dev.fanout.Outcome;
 import dev.fanout.Queue.Item;
 import dev.fanout.Settings;
 import dev.fanout.internal.consumer.ItemDispatcher.Handled;
+import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.FailureVerdict;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
@@ -33,9 +34,9 @@ final class ConsumerWorker implements Worker {
     private static final int MAX_CLAIM = 1_000;
 
     /** The target time for handling one claim, during which other consumers cannot take its items. */
-    private static final Duration SHORT = Duration.ofMillis(200);
+    private static final Duration FAST_CLAIM = Duration.ofMillis(200);
 
-    private static final Duration LONG = Duration.ofSeconds(1);
+    private static final Duration SLOW_CLAIM = Duration.ofSeconds(1);
 
     private final String name;
     private final ItemClaimer itemClaimer;
@@ -55,9 +56,9 @@ final class ConsumerWorker implements Worker {
     private volatile boolean stopping;
     private int claimSize;
     private long claimedAt;
-    private boolean gotAll;
+    private boolean lastClaimWasFull;
     private int emptyClaims;
-    private int badRounds;
+    private int outagePauses;
     private long pausedUntil;
 
     ConsumerWorker(
@@ -123,10 +124,10 @@ final class ConsumerWorker implements Worker {
         }
         boolean claims = itemDispatcher.capacity(claimSize) > 0;
         NextStep next = claims ? claim() : within(Long.MAX_VALUE);
-        NextStep beside =
+        NextStep otherTenants =
                 itemDispatcher.onlyNoisyTenant().map(this::claimForOtherTenants).orElse(NextStep.ON_SIGNAL);
         // A step that may not have reached the store must not end an outage.
-        return new NextStep(next.orSooner(beside).nanos(), !reached && !claims);
+        return new NextStep(next.orSooner(otherTenants).nanos(), !reached && !claims);
     }
 
     /**
@@ -165,7 +166,7 @@ final class ConsumerWorker implements Worker {
      */
     private NextStep claimForOtherTenants(String noisyTenant) {
         long now = platform.nanoTime();
-        if (now - claimedAt > LONG.toNanos()) {
+        if (now - claimedAt > SLOW_CLAIM.toNanos()) {
             return NextStep.ON_SIGNAL;
         }
         List<Item> items = itemClaimer.claimOutOfTurn(
@@ -178,7 +179,7 @@ final class ConsumerWorker implements Worker {
     private NextStep claim() {
         long now = platform.nanoTime();
         // Retries come first, so poison items that are slow to fail could occupy the consumer without any pause.
-        List<Item> untried = failureClassifier.isOutage() ? List.of() : untriedItemProbe.claim();
+        List<Item> untried = failureClassifier.suspectsOutage() ? List.of() : untriedItemProbe.claim();
         if (!untried.isEmpty()) {
             itemLeases.leased(untried, now);
             itemDispatcher.take(untried, null);
@@ -190,7 +191,7 @@ final class ConsumerWorker implements Worker {
                 ? itemClaimer.claim(most, spec.lease())
                 : itemClaimer.claim(spec.tenant(), spec.instance(), most, spec.lease());
         claimedAt = now;
-        gotAll = items.size() >= claimSize;
+        lastClaimWasFull = items.size() >= claimSize;
         if (items.isEmpty()) {
             claimSize = spec.concurrency(); // leave some of the next items to other consumers
             emptyClaims++;
@@ -208,9 +209,9 @@ final class ConsumerWorker implements Worker {
      * speed.
      */
     private void adjustClaimSize(long sinceLast) {
-        if (gotAll && sinceLast < SHORT.toNanos()) {
+        if (lastClaimWasFull && sinceLast < FAST_CLAIM.toNanos()) {
             claimSize = Math.min(MAX_CLAIM, claimSize * 2);
-        } else if (sinceLast > LONG.toNanos()) {
+        } else if (sinceLast > SLOW_CLAIM.toNanos()) {
             claimSize = Math.max(spec.concurrency(), claimSize / 2);
         }
     }
@@ -232,7 +233,7 @@ final class ConsumerWorker implements Worker {
             untriedItemProbe.succeeded();
             starvation.ended();
             pausedUntil = platform.nanoTime();
-            badRounds = 0;
+            outagePauses = 0;
             settled(done);
         }
         Map<Settlement, List<ClaimedItem>> others = new LinkedHashMap<>();
@@ -242,9 +243,10 @@ final class ConsumerWorker implements Worker {
             settlement.apply(itemClaimer, items);
             settled(items);
         });
-        if (!others.isEmpty() && failureClassifier.isOutage() && platform.nanoTime() - pausedUntil >= 0) {
-            badRounds++;
-            pausedUntil = platform.nanoTime() + failureBackoff.delay(badRounds).toNanos();
+        if (!others.isEmpty() && failureClassifier.suspectsOutage() && platform.nanoTime() - pausedUntil >= 0) {
+            outagePauses++;
+            pausedUntil =
+                    platform.nanoTime() + failureBackoff.delay(outagePauses).toNanos();
         }
     }
 
@@ -256,46 +258,35 @@ final class ConsumerWorker implements Worker {
     }
 
     /** How to settle items that were not acknowledged. */
-    private record Settlement(Kind kind, Duration after, String cause) {
-
-        private enum Kind {
-            LATER,
-            FAILED,
-            DEAD
-        }
+    private record Settlement(FailureVerdict verdict, Duration after, String cause) {
 
         private void apply(ItemClaimer itemClaimer, List<ClaimedItem> items) {
-            switch (kind) {
-                case LATER -> itemClaimer.release(items, after);
-                case FAILED -> itemClaimer.fail(items, cause);
-                case DEAD -> itemClaimer.markDead(items, cause);
+            switch (verdict) {
+                case UNDECIDED -> itemClaimer.release(items, after);
+                case COUNTED -> itemClaimer.fail(items, cause);
+                case POISON -> itemClaimer.markDead(items, cause);
             }
         }
     }
 
-    private Settlement settlement(Handled one) {
-        if (one.outcome() instanceof Outcome.Retry retry) {
-            return new Settlement(Settlement.Kind.LATER, retry.after(), "");
+    private Settlement settlement(Handled handled) {
+        ClaimedItem item = handled.item();
+        Outcome outcome = handled.outcome();
+        if (outcome instanceof Outcome.Retry retry) {
+            return new Settlement(FailureVerdict.UNDECIDED, retry.after(), "");
         }
-        if (one.outcome() instanceof Outcome.Unknown) {
-            return new Settlement(
-                    Settlement.Kind.LATER, failureBackoff.delay(one.item().attempt()), "");
+        if (outcome instanceof Outcome.Unknown) {
+            return new Settlement(FailureVerdict.UNDECIDED, failureBackoff.delay(item.attempt()), "");
         }
-        if (one.outcome() instanceof Outcome.Park park) {
-            return new Settlement(Settlement.Kind.DEAD, Duration.ZERO, park.why());
+        String cause = DeliveryResult.describe(outcome);
+        FailureVerdict verdict = failureClassifier.failed(item, outcome);
+        if (verdict != FailureVerdict.POISON) {
+            untriedItemProbe.failed(item);
+            if (failureClassifier.suspectsOutage()) {
+                starvation.failed(cause);
+            }
         }
-        String cause = one.outcome() instanceof Outcome.Failed failed ? Throwables.text(failed.cause()) : "";
-        if (one.outcome() instanceof Outcome.Failed failed && Throwables.isUnreadable(failed.cause())) {
-            return new Settlement(Settlement.Kind.DEAD, Duration.ZERO, cause);
-        }
-        boolean counts = failureClassifier.failed(one.item(), one.outcome());
-        untriedItemProbe.failed(one.item());
-        if (failureClassifier.isOutage()) {
-            starvation.failed(cause);
-        }
-        return counts
-                ? new Settlement(Settlement.Kind.FAILED, Duration.ZERO, cause)
-                : new Settlement(
-                        Settlement.Kind.LATER, failureBackoff.delay(one.item().attempt()), cause);
+        Duration after = verdict == FailureVerdict.UNDECIDED ? failureBackoff.delay(item.attempt()) : Duration.ZERO;
+        return new Settlement(verdict, after, cause);
     }
 }

@@ -3,6 +3,7 @@ package dev.fanout.internal.consumer;
 
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
+import dev.fanout.internal.runtime.FailureVerdict;
 import dev.fanout.internal.runtime.OutageSigns;
 import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Platform;
@@ -15,10 +16,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides whether a failure is caused by a poison item or by an outage of something that the handler depends on. While
- * nothing succeeds, failures do not count, so no item dies of an outage. A failure counts if other items have succeeded
- * since the item last failed, or if it is the only failing item and keeps failing for longer than {@code undecidedFor}.
- * Not thread-safe.
+ * Applies the rule in {@link FailureVerdict} to the failures of one consumer. A failure counts if other items have
+ * succeeded since the item last failed, or if it is the only failing item for longer than {@code undecidedFor}. Not
+ * thread-safe.
+ *
  * <p>An event is <em>isolated</em> once it fails again, for any instance, although a call that began after its first
  * failure has applied another item. Its failures then indicate no outage, unless they are network errors or timeouts.
  * They count without further successes after {@code undecidedFor}, so poison items also die on a queue that has become
@@ -35,7 +36,7 @@ final class FailureClassifier {
     private final Platform platform;
     private final long undecidedFor;
     /** An item that has not failed again for this long is assumed settled by another consumer. */
-    private final long stale;
+    private final long staleAfter;
 
     private final Map<Long, Failure> failures = new LinkedHashMap<>();
     /** The failures since the last success that did not count, oldest first. */
@@ -62,13 +63,13 @@ final class FailureClassifier {
     /** The time is that of the first failure, or of the isolation. */
     private record FailedEvent(long successes, long since, boolean isolated) {}
 
-    private record Failure(Line line, long successes, long aloneSince, long at) {}
+    private record Failure(Line line, long successes, long aloneSince, long lastFailedAt) {}
 
     FailureClassifier(Platform platform, Settings settings) {
         this.platform = platform;
         this.appliedAt = platform.nanoTime() - 1;
         this.undecidedFor = settings.undecidedFor().toNanos();
-        this.stale = settings.undecidedFor()
+        this.staleAfter = settings.undecidedFor()
                 .plus(settings.retryBackoffCap().multipliedBy(2))
                 .toNanos();
     }
@@ -86,8 +87,15 @@ final class FailureClassifier {
         tried.clear();
     }
 
-    /** Records a failure, and returns whether it counts against the item. */
-    boolean failed(ClaimedItem item, Outcome outcome) {
+    /** Records and classifies a failure. */
+    FailureVerdict failed(ClaimedItem item, Outcome outcome) {
+        if (FailureVerdict.isPermanent(outcome)) {
+            return FailureVerdict.POISON;
+        }
+        return counts(item, outcome) ? FailureVerdict.COUNTED : FailureVerdict.UNDECIDED;
+    }
+
+    private boolean counts(ClaimedItem item, Outcome outcome) {
         long now = platform.nanoTime();
         long no = item.claim().no();
         Failure before = failures.remove(no);
@@ -153,7 +161,7 @@ final class FailureClassifier {
 
     private void evictStale(long now) {
         Iterator<Failure> oldest = undecided.values().iterator();
-        while (oldest.hasNext() && now - oldest.next().at() > stale) {
+        while (oldest.hasNext() && now - oldest.next().lastFailedAt() > staleAfter) {
             oldest.remove();
         }
         if (undecided.isEmpty()) {
@@ -162,7 +170,7 @@ final class FailureClassifier {
     }
 
     /** Returns whether several items are failing and none succeeds. */
-    boolean isOutage() {
+    boolean suspectsOutage() {
         return undecided.size() > 1;
     }
 

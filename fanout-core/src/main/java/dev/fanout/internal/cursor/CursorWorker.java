@@ -394,7 +394,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     private NextStep scheduleNext(Batch<T> batch, DeliveryAttempt<T> attempt, Progress progress) {
         boolean stalled = !attempt.hasSucceeded() && !progress.parked() && !progress.settledAhead();
         Outcome refusal = attempt.refusal();
-        if (refusal != null && (attempt.pausesPartition() || (stalled && retryTracker.isSuspect()))) {
+        if (refusal != null && (attempt.pausesPartition() || (stalled && retryTracker.suspectsOutage()))) {
             return pausePartition(refusal);
         }
         report(refusal == null ? batch.planner().refusal() : refusal, progress.parked());

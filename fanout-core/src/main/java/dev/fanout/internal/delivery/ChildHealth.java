@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.delivery;
 
+import dev.fanout.internal.runtime.FailureVerdict;
 import java.util.HashSet;
 import java.util.Set;
 
 /**
  * Tracks the recent successes and failures of a child across its partitions on this node, to judge whether its target
- * is up. Thread-safe.
+ * is up. An instance's filter function has its own, per partition. Thread-safe.
  */
 public final class ChildHealth {
 
@@ -16,10 +17,10 @@ public final class ChildHealth {
     /** The entities that have failed since the last success, up to one more than {@link #MAX_POISON_ENTITIES}. */
     private final Set<Long> failing = new HashSet<>();
 
-    private long lastJoined;
+    private long lastAddedAt;
     private long recoveredThrough;
     private long failureSequence;
-    private boolean suspect;
+    private boolean outageSuspected;
 
     /** Creates a tracker with no recorded calls. */
     public ChildHealth() {}
@@ -41,14 +42,14 @@ public final class ChildHealth {
      */
     synchronized void succeeded(long sequenceAtStart) {
         recoveredThrough = Math.max(recoveredThrough, sequenceAtStart);
-        suspect = false;
+        outageSuspected = false;
         failing.clear();
     }
 
     /** Records a failure of an entity. */
     synchronized void failed(long entity, long now) {
         if (failing.size() <= MAX_POISON_ENTITIES && failing.add(entity)) {
-            lastJoined = now;
+            lastAddedAt = now;
         }
     }
 
@@ -70,28 +71,27 @@ public final class ChildHealth {
      * adding entities.
      */
     synchronized boolean isConfinedFor(long nanos, long now) {
-        return failing.size() <= MAX_POISON_ENTITIES && now - lastJoined >= nanos;
+        return failing.size() <= MAX_POISON_ENTITIES && now - lastAddedAt >= nanos;
     }
 
     /** Returns whether a new entity has failed and nothing has succeeded since. */
-    synchronized boolean isSuspect() {
-        return suspect;
+    synchronized boolean suspectsOutage() {
+        return outageSuspected;
     }
 
     /** Returns whether a call that began after the given failure has succeeded. */
-    synchronized boolean hasWorkedSince(long firstFailure) {
+    synchronized boolean hasSucceededSince(long firstFailure) {
         return recoveredThrough >= firstFailure;
     }
 
     /**
-     * Judges a failure, and marks the target as suspect if nothing has succeeded since the event first failed.
+     * Classifies a failure, and suspects an outage if nothing has succeeded since the event first failed.
      *
      * @param firstFailure the sequence number of the event's first failure
-     * @return whether the event is at fault: a call has succeeded since its first failure, and no new entity failed
-     *     after that
+     * @return {@code COUNTED} if a call has succeeded since that failure and no new entity failed after the call
      */
-    synchronized boolean isAtFault(long firstFailure) {
-        suspect |= !hasWorkedSince(firstFailure);
-        return !suspect;
+    synchronized FailureVerdict classify(long firstFailure) {
+        outageSuspected |= !hasSucceededSince(firstFailure);
+        return outageSuspected ? FailureVerdict.UNDECIDED : FailureVerdict.COUNTED;
     }
 }

@@ -69,12 +69,6 @@ public record DeliveryResult(List<Outcome> outcomes, boolean failedAsWhole) {
         return retry.after().compareTo(MIN_RETRY_PAUSE) < 0 ? MIN_RETRY_PAUSE : retry.after();
     }
 
-    /** Returns whether a retry is pointless: the projection asked to park the event, or cannot decode it. */
-    static boolean isPermanent(Outcome refusal) {
-        return refusal instanceof Outcome.Park
-                || (refusal instanceof Outcome.Failed failed && Throwables.isUnreadable(failed.cause()));
-    }
-
     /** Describes a failure for operators. */
     public static String describe(Outcome refusal) {
         if (refusal instanceof Outcome.Park park) {

@@ -5,6 +5,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.FailureVerdict;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.OutageSigns;
 import dev.fanout.spi.Cursors.Blocked;
@@ -19,10 +20,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Tracks the failing entities of a partition and their retry backoff. Distinguishes a poison event from an outage: an
- * event is at fault if it fails again although other events of the child have succeeded since its first failure.
- *
- * <p>A failing entity is retried after growing pauses until it succeeds or is parked.
+ * Tracks the failing entities of a partition. Each is retried with backoff until it succeeds or is poison by the rule in
+ * {@link FailureVerdict}.
  */
 public final class RetryTracker {
 
@@ -36,17 +35,17 @@ public final class RetryTracker {
      * payloads would exceed the {@link MemoryBudget}.
      */
     private static final class RetryState {
-        private final long since;
+        private final long firstFailedAt;
         private final long firstFailure;
         private long position;
         private int attempts;
-        private int faults = 1;
-        private long triedAt;
+        private int countedFailures = 1;
+        private long lastFailedAt;
         private long retryAt;
         private Outcome refusal;
 
         RetryState(long now, long firstFailure, Outcome refusal) {
-            this.since = now;
+            this.firstFailedAt = now;
             this.firstFailure = firstFailure;
             this.refusal = refusal;
         }
@@ -77,7 +76,7 @@ public final class RetryTracker {
     /** Returns the entities whose backoff has not expired. */
     public Set<Long> inBackoff(long now) {
         return failing.entrySet().stream()
-                .filter(one -> one.getValue().retryAt - now > 0)
+                .filter(entry -> entry.getValue().retryAt - now > 0)
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
     }
@@ -93,7 +92,7 @@ public final class RetryTracker {
      */
     public void dropSettled(long position, Map<Long, Disposition> settled) {
         failing.entrySet().stream()
-                .filter(one -> one.getValue().position < position || settled.containsKey(one.getValue().position))
+                .filter(entry -> entry.getValue().position < position || settled.containsKey(entry.getValue().position))
                 .map(Map.Entry::getKey)
                 .toList()
                 .forEach(this::drop);
@@ -102,16 +101,16 @@ public final class RetryTracker {
     /** Records a failure, and returns the number of attempts so far. */
     public int failed(LogRecord record, Outcome refusal, long now) {
         // For a latest-only child, the failing event may change between attempts.
-        RetryState known = failing.computeIfAbsent(
+        RetryState state = failing.computeIfAbsent(
                 record.entityNo(), first -> new RetryState(now, childHealth.nextFailureSequence(), refusal));
-        known.position = record.position();
-        known.attempts++;
+        state.position = record.position();
+        state.attempts++;
         childHealth.failed(record.entityNo(), now);
-        known.faults += childHealth.isAtFault(known.firstFailure) ? 1 : 0;
-        known.refusal = refusal;
-        known.triedAt = now;
-        known.retryAt = now + backoff.delay(known.attempts).toNanos();
-        return known.attempts;
+        state.countedFailures += childHealth.classify(state.firstFailure) == FailureVerdict.COUNTED ? 1 : 0;
+        state.refusal = refusal;
+        state.lastFailedAt = now;
+        state.retryAt = now + backoff.delay(state.attempts).toNanos();
+        return state.attempts;
     }
 
     /** Returns the value to read before a call and pass to {@link #succeeded}. */
@@ -119,7 +118,7 @@ public final class RetryTracker {
         return childHealth.failureSequence();
     }
 
-    /** Records that an entity succeeded, in a call that began when {@link #failureSequence()} was {@code alarmsBefore}. */
+    /** Records that an entity succeeded, in a call that began when {@link #failureSequence()} was {@code sequenceAtStart}. */
     public void succeeded(long entity, long sequenceAtStart) {
         childHealth.succeeded(sequenceAtStart);
         failing.remove(entity);
@@ -141,15 +140,15 @@ public final class RetryTracker {
      */
     public List<Poison> takePoison(SlabPlan plan, long since, long now, boolean noOtherTraffic, boolean lookaheadFull) {
         List<Poison> poison = new ArrayList<>();
-        failing.values().removeIf(one -> {
-            if (one.triedAt - since < 0 || !isPoison(one, now, noOtherTraffic, lookaheadFull)) {
+        failing.values().removeIf(state -> {
+            if (state.lastFailedAt - since < 0 || !isPoison(state, now, noOtherTraffic, lookaheadFull)) {
                 return false;
             }
-            Optional<LogRecord> record = plan.recordAt(one.position);
-            record.ifPresent(failed -> poison.add(new Poison(failed, one.attempts, one.refusal)));
+            Optional<LogRecord> record = plan.recordAt(state.position);
+            record.ifPresent(failed -> poison.add(new Poison(failed, state.attempts, state.refusal)));
             return record.isPresent();
         });
-        poison.forEach(one -> childHealth.dropped(one.record().entityNo()));
+        poison.forEach(parked -> childHealth.dropped(parked.record().entityNo()));
         return poison;
     }
 
@@ -161,24 +160,24 @@ public final class RetryTracker {
     public boolean rulesOutOutage(long now) {
         return childHealth.isSingleFailure()
                 || (childHealth.isConfinedFor(settings.undecidedFor().toNanos(), now)
-                        && failing.values().stream().noneMatch(one -> OutageSigns.in(one.refusal)));
+                        && failing.values().stream().noneMatch(state -> OutageSigns.in(state.refusal)));
     }
 
     /** Removes an entity if it should be parked, and returns whether it did. */
     public boolean takeIfPoison(long entity, long now, boolean noOtherTraffic) {
-        RetryState one = failing.get(entity);
-        return one != null && isPoison(one, now, noOtherTraffic, false) && failing.remove(entity, one);
+        RetryState state = failing.get(entity);
+        return state != null && isPoison(state, now, noOtherTraffic, false) && failing.remove(entity, state);
     }
 
-    private boolean isPoison(RetryState one, long now, boolean noOtherTraffic, boolean lookaheadFull) {
-        if (DeliveryResult.isPermanent(one.refusal)) {
+    private boolean isPoison(RetryState state, long now, boolean noOtherTraffic, boolean lookaheadFull) {
+        if (FailureVerdict.isPermanent(state.refusal)) {
             return true;
         }
-        boolean othersSucceeded = childHealth.hasWorkedSince(one.firstFailure);
-        return one.faults >= settings.attempts()
-                || (lookaheadFull && othersSucceeded && one.attempts >= settings.attempts())
+        boolean othersSucceeded = childHealth.hasSucceededSince(state.firstFailure);
+        return state.countedFailures >= settings.attempts()
+                || (lookaheadFull && othersSucceeded && state.attempts >= settings.attempts())
                 || ((noOtherTraffic || lookaheadFull)
-                        && now - one.since >= settings.undecidedFor().toNanos());
+                        && now - state.firstFailedAt >= settings.undecidedFor().toNanos());
     }
 
     /**
@@ -187,15 +186,15 @@ public final class RetryTracker {
      */
     public Optional<Duration> nextRetryIn(long now) {
         return failing.values().stream()
-                .map(one -> one.retryAt - now)
+                .map(state -> state.retryAt - now)
                 .filter(left -> left > 0)
                 .min(Long::compare)
                 .map(Duration::ofNanos);
     }
 
     /** Returns whether the failures may be an outage of the target. */
-    public boolean isSuspect() {
-        return childHealth.isSuspect();
+    public boolean suspectsOutage() {
+        return childHealth.suspectsOutage();
     }
 
     /** Schedules the next step of a blocked cursor: at the next retry, or after {@code others} if that is sooner. */
@@ -206,7 +205,7 @@ public final class RetryTracker {
 
     /** Returns the highest attempt count of any failing entity. */
     int attempts() {
-        return failing.values().stream().mapToInt(one -> one.attempts).max().orElse(0);
+        return failing.values().stream().mapToInt(state -> state.attempts).max().orElse(0);
     }
 
     public boolean isEmpty() {

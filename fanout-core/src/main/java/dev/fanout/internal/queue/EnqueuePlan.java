@@ -203,8 +203,8 @@ final class EnqueuePlan {
 
     private void failed(Subscriber one, LogRecord record, Throwable failure, long begun) {
         FilterRetryState filterRetryState = filterRetries.of(one.no());
-        if (filterRetryState.isDown() && record.position() >= requeuedBelow) {
-            int times = filterRetryState.stopped();
+        if (filterRetryState.suspectsOutage() && record.position() >= requeuedBelow) {
+            int times = filterRetryState.outageBegan();
             lagging.put(
                     one.no(),
                     new Behind(

@@ -4,6 +4,7 @@ package dev.fanout.internal.queue;
 import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.RetryTracker;
+import dev.fanout.internal.runtime.FailureVerdict;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.spi.Blocks.Block;
 import dev.fanout.spi.LogRecord;
@@ -16,15 +17,16 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks the failures of one instance's filter function in one partition. Classifies them as for a child ({@link
- * RetryTracker}), independently of other instances.
+ * Tracks the failures of one instance's filter function in one partition. Applies the rule in {@link
+ * FailureVerdict} independently of other instances.
+ *
  * <p>States of an entity: flowing → blocked (its events are stored and retried with backoff) → flowing, or parked until
- * requeued or discarded. If the function fails for one entity after another, it is considered down and the whole
+ * requeued or discarded. If the function fails for one entity after another, an outage is suspected and the whole
  * instance waits at its log position. Each retry then advances a few entities, in case those were poison after all.
  */
 final class FilterRetryState {
 
-    /** A function is considered down after this many consecutive failures, or after {@link #MAX_FAILING_NANOS} spent in them. */
+    /** An outage is suspected after this many consecutive failures, or after {@link #MAX_FAILING_NANOS} spent in them. */
     private static final int MAX_CONSECUTIVE_FAILURES = 16;
 
     private static final long MAX_FAILING_NANOS = Duration.ofSeconds(1).toNanos();
@@ -36,10 +38,10 @@ final class FilterRetryState {
     private static final int PAUSE_FACTOR = 4;
 
     private final RetryTracker retryTracker;
-    private final Set<Long> retried = new LinkedHashSet<>();
+    private final Set<Long> failing = new LinkedHashSet<>();
     private final Set<Long> parked = new HashSet<>();
     private int consecutiveFailures;
-    private long probed;
+    private long failingNanos;
     private int outages;
     private long pausedUntil;
 
@@ -49,27 +51,27 @@ final class FilterRetryState {
     }
 
     boolean blocks(long entity) {
-        return retried.contains(entity) || parked.contains(entity);
+        return failing.contains(entity) || parked.contains(entity);
     }
 
     void succeeded(long entity) {
         retryTracker.succeeded(entity, retryTracker.failureSequence());
         consecutiveFailures = 0;
-        probed = 0;
+        failingNanos = 0;
         outages = 0;
     }
 
     /** Returns whether the next failing entity should stop the whole instance. */
-    boolean isDown() {
+    boolean suspectsOutage() {
         return consecutiveFailures >= MAX_CONSECUTIVE_FAILURES
-                || probed > MAX_FAILING_NANOS
-                || retried.size() + parked.size() >= MAX_BLOCKED;
+                || failingNanos > MAX_FAILING_NANOS
+                || failing.size() + parked.size() >= MAX_BLOCKED;
     }
 
     /** Records that the whole instance stops. Returns how often it has stopped since the last success. */
-    int stopped() {
+    int outageBegan() {
         consecutiveFailures = 0;
-        probed = 0;
+        failingNanos = 0;
         return ++outages;
     }
 
@@ -79,7 +81,7 @@ final class FilterRetryState {
      */
     Block failed(long instance, LogRecord record, Outcome failure, long begun, long now) {
         consecutiveFailures++;
-        probed += now - begun;
+        failingNanos += now - begun;
         return new Block(
                 instance,
                 record.entityNo(),
@@ -92,7 +94,7 @@ final class FilterRetryState {
     Block failedAgain(long instance, LogRecord record, Outcome failure, long begun, long now) {
         pausedUntil = now + PAUSE_FACTOR * (now - begun);
         int attempts = retryTracker.failed(record, failure, now);
-        boolean isPoison = retryTracker.takeIfPoison(record.entityNo(), now, retried.size() == 1);
+        boolean isPoison = retryTracker.takeIfPoison(record.entityNo(), now, failing.size() == 1);
         return new Block(instance, record.entityNo(), attempts, isPoison, DeliveryResult.describe(failure));
     }
 
@@ -106,12 +108,12 @@ final class FilterRetryState {
         Set<Long> waiting = retryTracker.inBackoff(now);
         return pausedUntil - now > 0
                 ? List.of()
-                : retried.stream().filter(one -> !waiting.contains(one)).toList();
+                : failing.stream().filter(one -> !waiting.contains(one)).toList();
     }
 
     /** Returns all blocked entities, including parked ones. */
     List<Long> all() {
-        return Stream.concat(retried.stream(), parked.stream()).toList();
+        return Stream.concat(failing.stream(), parked.stream()).toList();
     }
 
     /**
@@ -129,24 +131,24 @@ final class FilterRetryState {
 
     /** Caches a stored block. */
     void stored(Block block) {
-        retried.remove(block.entityNo());
-        (block.parked() ? parked : retried).add(block.entityNo());
+        failing.remove(block.entityNo());
+        (block.parked() ? parked : failing).add(block.entityNo());
     }
 
     /** Removes a block that has ended. */
     void freed(long entity) {
-        retried.remove(entity);
+        failing.remove(entity);
         parked.remove(entity);
         retryTracker.drop(entity);
     }
 
     /** Drops the cached blocks, and keeps the failure counts. */
     void clearBlocks() {
-        retried.clear();
+        failing.clear();
         parked.clear();
     }
 
     boolean isEmpty() {
-        return retried.isEmpty() && parked.isEmpty();
+        return failing.isEmpty() && parked.isEmpty();
     }
 }

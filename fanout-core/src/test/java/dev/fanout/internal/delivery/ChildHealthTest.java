@@ -3,6 +3,7 @@ package dev.fanout.internal.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.internal.runtime.FailureVerdict;
 import org.junit.jupiter.api.Test;
 
 class ChildHealthTest {
@@ -16,10 +17,10 @@ class ChildHealthTest {
         long meanwhile = childHealth.nextFailureSequence();
         childHealth.succeeded(begun);
 
-        assertThat(childHealth.isAtFault(earlier)).isTrue();
-        assertThat(childHealth.isAtFault(meanwhile)).isFalse();
-        assertThat(childHealth.isAtFault(earlier))
+        assertThat(childHealth.classify(earlier)).isEqualTo(FailureVerdict.COUNTED);
+        assertThat(childHealth.classify(meanwhile)).isEqualTo(FailureVerdict.UNDECIDED);
+        assertThat(childHealth.classify(earlier))
                 .as("while the store is suspect")
-                .isFalse();
+                .isEqualTo(FailureVerdict.UNDECIDED);
     }
 }

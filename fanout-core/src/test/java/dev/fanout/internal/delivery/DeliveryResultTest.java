@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.CodecException;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
+import dev.fanout.internal.runtime.FailureVerdict;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -51,16 +52,16 @@ class DeliveryResultTest {
         Exception two = new Exception("two", one);
         one.initCause(two);
 
-        assertThat(DeliveryResult.isPermanent(Outcome.failed(one))).isFalse();
-        assertThat(DeliveryResult.isPermanent(Outcome.failed(new Exception(new CodecException("odd", one)))))
+        assertThat(FailureVerdict.isPermanent(Outcome.failed(one))).isFalse();
+        assertThat(FailureVerdict.isPermanent(Outcome.failed(new Exception(new CodecException("odd", one)))))
                 .isTrue();
         assertThat(DeliveryResult.describe(Outcome.failed(one))).isEqualTo("java.lang.Exception: one");
     }
 
     @Test
     void causes_that_never_end_or_fail_themselves_are_no_unreadable_payload() {
-        assertThat(DeliveryResult.isPermanent(Outcome.failed(new Endless()))).isFalse();
-        assertThat(DeliveryResult.isPermanent(Outcome.failed(new Unspeakable())))
+        assertThat(FailureVerdict.isPermanent(Outcome.failed(new Endless()))).isFalse();
+        assertThat(FailureVerdict.isPermanent(Outcome.failed(new Unspeakable())))
                 .isFalse();
     }
 

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.delivery;
+
+import static dev.fanout.internal.cursor.Records.record;
+
+import dev.fanout.Outcome;
+import dev.fanout.Settings;
+import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.FailureVerdictTest;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Platform;
+import java.util.List;
+import java.util.Map;
+
+/** Drives a {@link RetryTracker} as a cursor does, one event per step. */
+public final class ChildSubject implements FailureVerdictTest.Subject {
+
+    private final Platform platform;
+    private final RetryTracker tracker;
+
+    public ChildSubject(Platform platform, Settings settings) {
+        this.platform = platform;
+        this.tracker = new RetryTracker(
+                new ChildHealth(),
+                settings,
+                new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap()));
+    }
+
+    @Override
+    public boolean failed(long entity, Outcome outcome) {
+        long now = platform.nanoTime();
+        LogRecord record = record(entity, entity, 1);
+        tracker.failed(record, outcome, now);
+        SlabPlan plan = new SlabPlan(List.of(record), Map.of(), Map.of(), any -> false, false);
+        boolean isTooQuiet =
+                tracker.entities().size() <= ChildHealth.MAX_POISON_ENTITIES && tracker.rulesOutOutage(now);
+        return !tracker.takePoison(plan, now, now, isTooQuiet, false).isEmpty();
+    }
+
+    @Override
+    public void succeeded(long entity) {
+        tracker.succeeded(entity, tracker.failureSequence());
+    }
+}
