@@ -5,7 +5,7 @@ import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.EntityRef;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.simulation.Readers.Written;
+import dev.fanout.testkit.simulation.AwaitWorkload.CommittedAppend;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,47 +17,48 @@ import java.util.Optional;
  */
 final class Application {
 
-    private final World world;
+    private final SimulationContext context;
     private final Cluster cluster;
-    private final Readers readers;
-    private final AppendRules rules;
-    private final List<Session> open = new ArrayList<>();
-    private boolean over;
+    private final AwaitWorkload awaitWorkload;
+    private final AppendChecker checker;
+    private final List<Transaction> open = new ArrayList<>();
+    private boolean stopped;
     private int appends;
-    private int coming;
+    private int scheduled;
 
-    Application(World world, Cluster cluster) {
-        this.world = world;
+    Application(SimulationContext context, Cluster cluster) {
+        this.context = context;
         this.cluster = cluster;
-        this.readers = new Readers(world, cluster);
-        this.rules = new AppendRules(world, cluster.api().store().appends());
+        this.awaitWorkload = new AwaitWorkload(context, cluster);
+        this.checker =
+                new AppendChecker(context, cluster.appendOnlyNode().store().appends());
     }
 
     void start() {
-        world.later(world.upTo(world.options().pace()), this::next);
+        context.schedule(context.randomDuration(context.options().pace()), this::startNext);
     }
 
-    private void next() {
-        if (world.isUp() && !over) {
+    private void startNext() {
+        if (context.isDatabaseUp() && !stopped) {
             begin(Duration.ofMillis(20));
         }
-        if (!over) {
-            world.later(world.upTo(world.options().pace().multipliedBy(2)), this::next);
+        if (!stopped) {
+            context.schedule(context.randomDuration(context.options().pace().multipliedBy(2)), this::startNext);
         }
     }
 
     private void begin(Duration longestPause) {
-        Session session = new Session(longestPause);
-        open.add(session);
-        session.step();
+        Transaction transaction = new Transaction(longestPause);
+        open.add(transaction);
+        transaction.step();
     }
 
     /** Starts a burst of transactions of different lengths, so that a relay wakes and goes idle between them. */
-    void meet() {
+    void startBurst() {
         for (int i = 0; i < 5; i++) {
-            coming++;
-            world.later(world.upTo(Duration.ofMillis(50)), () -> {
-                coming--;
+            scheduled++;
+            context.schedule(context.randomDuration(Duration.ofMillis(50)), () -> {
+                scheduled--;
                 begin(Duration.ofMillis(200));
             });
         }
@@ -65,36 +66,40 @@ final class Application {
 
     /** Stops starting transactions. */
     void stop() {
-        over = true;
+        stopped = true;
     }
 
     boolean isDone() {
-        return over && coming == 0 && open.isEmpty();
+        return stopped && scheduled == 0 && open.isEmpty();
     }
 
     /** Rolls back the transactions of a dead process. */
-    void died(Node node) {
-        List.copyOf(open).stream().filter(session -> session.node == node).forEach(Session::rollback);
+    void nodeDied(Node node) {
+        List.copyOf(open).stream()
+                .filter(transaction -> transaction.node == node)
+                .forEach(Transaction::rollback);
     }
 
     /** Rolls back all transactions after a database crash. */
-    void lost() {
-        List.copyOf(open).forEach(Session::rollback);
+    void databaseCrashed() {
+        List.copyOf(open).forEach(Transaction::rollback);
     }
 
     /** An application transaction. */
-    private final class Session {
-        private final MemoryTransaction tx = world.database().beginWithoutWaiting();
-        private final List<Written> written = new ArrayList<>();
-        private final Node node = world.random().nextInt(3) == 0
-                ? cluster.api()
-                : cluster.any().filter(one -> !one.process().isStopped()).orElse(cluster.api());
-        private int left = 1 + world.random().nextInt(3);
+    private final class Transaction {
+        private final MemoryTransaction tx = context.database().beginWithoutWaiting();
+        private final List<CommittedAppend> written = new ArrayList<>();
+        private final Node node = context.random().nextInt(3) == 0
+                ? cluster.appendOnlyNode()
+                : cluster.randomNode()
+                        .filter(candidate -> !candidate.process().isStopped())
+                        .orElse(cluster.appendOnlyNode());
+        private int remainingAppends = 1 + context.random().nextInt(3);
         private int refusals;
         private final Duration longestPause;
         private boolean ended;
 
-        Session(Duration longestPause) {
+        Transaction(Duration longestPause) {
             this.longestPause = longestPause;
         }
 
@@ -102,19 +107,19 @@ final class Application {
             if (ended) {
                 return;
             }
-            if (left > 0) {
+            if (remainingAppends > 0) {
                 append();
-                world.later(pause(), this::step);
-            } else if (world.chance(Fault.ROLLBACKS, 0.3) || written.isEmpty()) {
+                context.schedule(randomPause(), this::step);
+            } else if (context.injects(Fault.ROLLBACKS, 0.3) || written.isEmpty()) {
                 rollback();
             } else {
                 commit();
             }
         }
 
-        private Duration pause() {
-            boolean dawdles = world.chance(Fault.LONG_TRANSACTIONS, 0.15);
-            return world.upTo(dawdles ? Duration.ofSeconds(5) : longestPause);
+        private Duration randomPause() {
+            boolean isLong = context.injects(Fault.LONG_TRANSACTIONS, 0.15);
+            return context.randomDuration(isLong ? Duration.ofSeconds(5) : longestPause);
         }
 
         /**
@@ -122,27 +127,28 @@ final class Application {
          * deadlocks.
          */
         private void append() {
-            Append append = random();
-            Optional<Appended> appended = rules.append(node, tx, append, Integer.toString(appends));
+            Append append = randomAppend();
+            Optional<Appended> appended = checker.append(node, tx, append, Integer.toString(appends));
             if (appended.isPresent()) {
-                written.add(new Written(
+                written.add(new CommittedAppend(
                         appended.get(),
                         append.events().stream().map(event -> event.type()).toList()));
-                left--;
+                remainingAppends--;
             } else if (++refusals > 5) {
-                left = 0;
+                remainingAppends = 0;
                 rollback();
             }
         }
 
-        private Append random() {
-            boolean order = world.options().twoStreams() && world.random().nextInt(3) == 0;
-            String id = "e" + world.random().nextInt(world.options().entities());
-            List<String> tenants = world.tenants();
-            String tenant = tenants.get(tenants.size() == 1 ? 0 : world.random().nextInt(tenants.size()));
+        private Append randomAppend() {
+            boolean order = context.options().twoStreams() && context.random().nextInt(3) == 0;
+            String id = "e" + context.random().nextInt(context.options().entities());
+            List<String> tenants = context.tenants();
+            String tenant =
+                    tenants.get(tenants.size() == 1 ? 0 : context.random().nextInt(tenants.size()));
             Append append = Append.to(new EntityRef(tenant, order ? "order" : "asset", id));
-            for (int i = 0; i <= world.random().nextInt(2); i++) {
-                append = append.event(world.random().nextBoolean() ? Child.EVEN : Child.ODD, ++appends);
+            for (int i = 0; i <= context.random().nextInt(2); i++) {
+                append = append.event(context.random().nextBoolean() ? Child.EVEN : Child.ODD, ++appends);
             }
             return append;
         }
@@ -150,18 +156,19 @@ final class Application {
         private void commit() {
             end();
             tx.commit();
-            rules.ended(tx, true);
-            world.model().committed(written.stream().map(Written::appended).toList());
-            if (world.random().nextBoolean() && node.isAlive()) {
+            checker.ended(tx, true);
+            context.model()
+                    .committed(written.stream().map(CommittedAppend::appended).toList());
+            if (context.random().nextBoolean() && node.isAlive()) {
                 node.fanout().committed();
             }
-            readers.wrote(written.get(written.size() - 1));
+            awaitWorkload.wrote(written.get(written.size() - 1));
         }
 
         void rollback() {
             end();
             tx.rollback();
-            rules.ended(tx, false);
+            checker.ended(tx, false);
         }
 
         private void end() {

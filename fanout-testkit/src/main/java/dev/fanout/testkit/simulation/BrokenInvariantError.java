@@ -12,13 +12,13 @@ public final class BrokenInvariantError extends AssertionError {
     private final Invariant invariant;
     private final long seed;
 
-    BrokenInvariantError(Invariant invariant, String seen, Options options, String when) {
+    BrokenInvariantError(Invariant invariant, String observation, Options options, String when) {
         super(String.format(
-                "seed %d breaks %s: %s%n  seen: %s%n  at: %s%n  options: %s%n  again: %s",
+                "seed %d breaks %s: %s%n  observed: %s%n  at: %s%n  options: %s%n  reproduce with: %s",
                 options.seed(),
                 invariant,
                 invariant.sentence(),
-                seen,
+                observation,
                 when,
                 options,
                 Simulation.commandFor(options.seed())));

@@ -33,31 +33,31 @@ record Child(
             of("table", ASSETS, Kind.TRANSACTIONAL),
             of(COPIER, ASSETS, Kind.STREAM),
             of("reader", COPIES, Kind.PLAIN),
-            of("mirror", COPIES, Kind.TRANSACTIONAL).beginning(),
-            of("cache", ASSETS, Kind.SELF_GATED).beginning(),
-            of("picky", ASSETS, Kind.PLAIN).even(),
-            of("pickytable", ASSETS, Kind.TRANSACTIONAL).even(),
-            of("wide", ASSETS, Kind.PLAIN).wide(3),
-            of("newest", ASSETS, Kind.SELF_GATED).latest(),
-            of("later", ASSETS, Kind.PLAIN).after(Duration.ofSeconds(3)),
-            of("latertable", ASSETS, Kind.TRANSACTIONAL).after(Duration.ofMillis(1500)),
-            of("sales", ORDERS, Kind.PLAIN).beginning(),
+            of("mirror", COPIES, Kind.TRANSACTIONAL).withFromBeginning(),
+            of("cache", ASSETS, Kind.SELF_GATED).withFromBeginning(),
+            of("picky", ASSETS, Kind.PLAIN).withEvenOnly(),
+            of("pickytable", ASSETS, Kind.TRANSACTIONAL).withEvenOnly(),
+            of("wide", ASSETS, Kind.PLAIN).withConcurrency(3),
+            of("newest", ASSETS, Kind.SELF_GATED).withLatestOnly(),
+            of("later", ASSETS, Kind.PLAIN).withDelay(Duration.ofSeconds(3)),
+            of("latertable", ASSETS, Kind.TRANSACTIONAL).withDelay(Duration.ofMillis(1500)),
+            of("sales", ORDERS, Kind.PLAIN).withFromBeginning(),
             of("ledger", ORDERS, Kind.TRANSACTIONAL));
 
     /** Added by {@link Use#QUEUES} instead of being selected at random. */
-    static final Child LINES = of("lines", ASSETS, Kind.QUEUE).beginning();
+    static final Child QUEUE = of("lines", ASSETS, Kind.QUEUE).withFromBeginning();
 
     /** Added by {@link Use#TOTALS} instead of being selected at random. */
-    static final Child TOTALS = of("totals", ASSETS, Kind.TRANSACTIONAL).beginning();
+    static final Child TOTALS = of("totals", ASSETS, Kind.TRANSACTIONAL).withFromBeginning();
 
     static Child named(String name) {
-        return Stream.concat(ALL.stream(), Stream.of(LINES, TOTALS))
+        return Stream.concat(ALL.stream(), Stream.of(QUEUE, TOTALS))
                 .filter(child -> child.name().equals(name))
                 .findFirst()
                 .orElseThrow();
     }
 
-    boolean wants(String type) {
+    boolean accepts(String type) {
         return !evenOnly || type.equals(EVEN);
     }
 
@@ -83,23 +83,23 @@ record Child(
         return new Child(name, stream, kind, Duration.ZERO, false, false, 1, false);
     }
 
-    private Child beginning() {
+    private Child withFromBeginning() {
         return new Child(name, stream, kind, delay, true, evenOnly, concurrency, latestOnly);
     }
 
-    private Child even() {
+    private Child withEvenOnly() {
         return new Child(name, stream, kind, delay, fromBeginning, true, concurrency, latestOnly);
     }
 
-    private Child wide(int calls) {
+    private Child withConcurrency(int calls) {
         return new Child(name, stream, kind, delay, fromBeginning, evenOnly, calls, latestOnly);
     }
 
-    private Child latest() {
+    private Child withLatestOnly() {
         return new Child(name, stream, kind, delay, fromBeginning, evenOnly, concurrency, true);
     }
 
-    private Child after(Duration time) {
+    private Child withDelay(Duration time) {
         return new Child(name, stream, kind, time, fromBeginning, evenOnly, concurrency, latestOnly);
     }
 }

@@ -12,47 +12,47 @@ import java.util.function.UnaryOperator;
 /** Manages the nodes, and an append-only process that lasts for the whole run. */
 final class Cluster {
 
-    private final World world;
-    private final UnaryOperator<Store<MemoryTransaction>> change;
-    private final Node api;
+    private final SimulationContext context;
+    private final UnaryOperator<Store<MemoryTransaction>> storeDecorator;
+    private final Node appendOnlyNode;
     private final List<Node> nodes = new ArrayList<>();
-    private int made;
+    private int started;
 
-    Cluster(World world, UnaryOperator<Store<MemoryTransaction>> change) {
-        this.world = world;
-        this.change = change;
-        this.api = new Node(world, "api", world.options().lease(), all(), change);
+    Cluster(SimulationContext context, UnaryOperator<Store<MemoryTransaction>> storeDecorator) {
+        this.context = context;
+        this.storeDecorator = storeDecorator;
+        this.appendOnlyNode = new Node(context, "api", context.options().lease(), allChildren(), storeDecorator);
     }
 
     /** Returns all children of the run. */
-    List<Child> all() {
-        return world.options().children().stream().map(Child::named).toList();
+    List<Child> allChildren() {
+        return context.options().children().stream().map(Child::named).toList();
     }
 
     void start() {
-        for (int i = 0; i < world.options().nodes(); i++) {
-            start(all());
+        for (int i = 0; i < context.options().nodes(); i++) {
+            start(allChildren());
         }
     }
 
     void start(List<Child> children) {
-        made++;
-        Node node = new Node(world, "node-" + made, world.options().leaseOf(made), children, change);
+        started++;
+        Node node = new Node(context, "node-" + started, context.options().leaseOf(started), children, storeDecorator);
         nodes.add(node);
         node.fanout().start();
     }
 
     /** Returns the append-only process. */
-    Node api() {
-        return api;
+    Node appendOnlyNode() {
+        return appendOnlyNode;
     }
 
     /** Returns a random live node, which may be paused. */
-    Optional<Node> any() {
+    Optional<Node> randomNode() {
         List<Node> alive = alive();
         return alive.isEmpty()
                 ? Optional.empty()
-                : Optional.of(alive.get(world.random().nextInt(alive.size())));
+                : Optional.of(alive.get(context.random().nextInt(alive.size())));
     }
 
     List<Node> alive() {
@@ -65,7 +65,7 @@ final class Cluster {
             return false;
         }
         boolean inTime = node.close(Duration.ofSeconds(30));
-        if (inTime && !world.isFaulty()) {
+        if (inTime && !context.isInjectingFaults()) {
             checkNothingRemains(node);
         }
         return true;
@@ -73,12 +73,13 @@ final class Cluster {
 
     /** Checks that a closed node left nothing behind. A lease that names a removed node counts as free. */
     private void checkNothingRemains(Node node) {
-        world.database().connect(api.process()).leases().survey().nodes().stream()
+        context.database().connect(appendOnlyNode.process()).leases().survey().nodes().stream()
                 // a node whose join response was lost does not know of that registration
-                .filter(one -> one.name().equals(node.toString()) && one.heartbeat() > 0)
-                .forEach(one -> world.broken(Invariant.NOTHING_REMAINS, node + " is still a node: " + one));
+                .filter(member -> member.name().equals(node.toString()) && member.heartbeat() > 0)
+                .forEach(member ->
+                        context.violated(Invariant.NOTHING_REMAINS, node + " is still registered: " + member));
         if (node.process().isInCall()) {
-            world.broken(Invariant.NOTHING_REMAINS, node + " is still in a call");
+            context.violated(Invariant.NOTHING_REMAINS, node + " is still in a call");
         }
     }
 
@@ -89,15 +90,16 @@ final class Cluster {
                 node.process().resume();
             }
         });
-        List<Node> partial = alive().stream().filter(node -> !node.knowsAll()).toList();
+        List<Node> partial =
+                alive().stream().filter(node -> !node.declaresAllChildren()).toList();
         partial.forEach(node -> node.kill(Duration.ZERO));
-        while (alive().size() < world.options().nodes()) {
-            start(all());
+        while (alive().size() < context.options().nodes()) {
+            start(allChildren());
         }
     }
 
     void close() {
         List.copyOf(alive()).forEach(this::close);
-        close(api);
+        close(appendOnlyNode);
     }
 }

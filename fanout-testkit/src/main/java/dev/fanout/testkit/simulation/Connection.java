@@ -12,49 +12,49 @@ import java.util.function.Supplier;
 /** A node's simulated database connection. Each call can fail before or after taking effect, or stall the process. */
 final class Connection {
 
-    private final World world;
+    private final SimulationContext context;
     private final VirtualProcess process;
     private final Deque<MemoryTransaction> open = new ArrayDeque<>();
     private long downUntil;
 
-    Connection(World world, VirtualProcess process) {
-        this.world = world;
+    Connection(SimulationContext context, VirtualProcess process) {
+        this.context = context;
         this.process = process;
     }
 
     /** Makes the database unreachable for the given time. */
-    void breakFor(Duration time) {
-        downUntil = world.now() + time.toNanos();
+    void disconnectFor(Duration time) {
+        downUntil = context.now() + time.toNanos();
     }
 
     boolean isDown() {
-        return process.isKilled() || (world.isFaulty() && world.now() < downUntil);
+        return process.isKilled() || (context.isInjectingFaults() && context.now() < downUntil);
     }
 
     <R> R read(Supplier<R> call) {
-        before();
+        beforeCall();
         R result = call.get();
         requireUp();
         return result;
     }
 
     <R> R write(Supplier<R> call) {
-        before();
+        beforeCall();
         R result = call.get();
-        after();
+        afterCall();
         return result;
     }
 
     void write(Runnable call) {
-        before();
+        beforeCall();
         call.run();
-        after();
+        afterCall();
     }
 
     /** Runs a delivery in its transaction. */
     boolean deliver(Cursors<MemoryTransaction> cursors, String child, Cursors.Delivery<MemoryTransaction> delivery)
             throws Exception {
-        before();
+        beforeCall();
         boolean committed = cursors.advance(child, tx -> {
             open.push(tx);
             try {
@@ -63,24 +63,24 @@ final class Connection {
                 open.pop();
             }
         });
-        after();
+        afterCall();
         return committed;
     }
 
-    private void before() {
+    private void beforeCall() {
         stall();
-        if (isDown() || !world.isUp()) {
-            world.calledInVain(process);
+        if (isDown() || !context.isDatabaseUp()) {
+            context.calledWhileDown(process);
         }
         requireUp();
-        if (world.chance(Fault.OUTAGES, 0.003)) {
-            throw lost("before the call");
+        if (context.injects(Fault.OUTAGES, 0.003)) {
+            throw connectionLost("before the call");
         }
     }
 
-    private void after() {
-        if (world.chance(Fault.UNKNOWN_OUTCOMES, 0.005)) {
-            throw lost("with the answer");
+    private void afterCall() {
+        if (context.injects(Fault.UNKNOWN_OUTCOMES, 0.005)) {
+            throw connectionLost("before the response arrived");
         }
         stall();
         requireUp();
@@ -92,19 +92,19 @@ final class Connection {
      */
     private void stall() {
         boolean locked = !open.isEmpty() && open.stream().anyMatch(tx -> tx.id().isPresent());
-        if (!locked && world.chance(Fault.STALLS, 0.0015)) {
-            process.standStill(world.upTo(world.options().lease().multipliedBy(2)));
+        if (!locked && context.injects(Fault.STALLS, 0.0015)) {
+            process.stall(context.randomDuration(context.options().lease().multipliedBy(2)));
         }
     }
 
     private void requireUp() {
         if (isDown()) {
-            throw lost("in an outage");
+            throw connectionLost("during an outage");
         }
     }
 
-    private StoreUnavailableException lost(String when) {
-        world.model().disturbed();
+    private StoreUnavailableException connectionLost(String when) {
+        context.model().disturbed();
         return new StoreUnavailableException("the simulated connection was lost " + when, null);
     }
 }

@@ -4,62 +4,62 @@ package dev.fanout.testkit.simulation;
 /** The properties that must hold throughout a simulation, under any fault. */
 public enum Invariant {
     /** An event is published if and only if its transaction committed. */
-    COMMITTED_ONLY("what is published was committed"),
+    COMMITTED_ONLY("only committed events are published"),
     /** An entity's state and version are those of its last committed append. */
     NO_ORPHAN("an entity's state and version are committed with its events, or not at all"),
     /** An append does not depend on any child, relay or other node. */
-    APPEND("an append succeeds at once, but for the application's own locks and faults of the database"),
+    APPEND("an append succeeds immediately, unless the application holds the entity's lock or the database fails"),
     /** Positions of a partition are dense, and every committed row gets one of them. */
     DENSE_LOG("positions are dense, and nothing is published twice"),
     /** Within an entity, the order of the log is the order of the versions. */
-    ENTITY_ORDER("log order is version order, for each entity"),
+    ENTITY_ORDER("each entity's events are logged in version order"),
     /** A cursor only advances, and never passes an unsettled record. */
-    CURSOR("a cursor never stands beyond a record that is not settled, and only grows"),
+    CURSOR("a cursor only advances, and never passes an unsettled record"),
     /** For each child and entity, applied versions strictly increase. */
-    VERSIONS_GROW("applied versions of an entity strictly grow, and none overtakes an earlier one"),
+    VERSIONS_GROW("the applied versions of an entity strictly increase, and none is applied before an earlier version"),
     /** Effects in the delivery's own transaction happen exactly once. */
-    EXACTLY_ONCE("effects of a transactional delivery, and what is passed on to a stream, happen exactly once"),
+    EXACTLY_ONCE("transactional effects and forwarding to a stream happen exactly once"),
     /** A queue instance receives each event once, in version order, regardless of when it was registered. */
-    LINES("an instance of a queue gets every event of its tenant exactly once, and those of an entity in order"),
+    LINES("a queue instance receives each event of its tenant exactly once, in version order per entity"),
     /** A stale owner commits nothing. */
-    FENCE("a stale token commits nothing"),
+    FENCE("no write commits with a stale fencing token"),
     /** A lease is taken only from a node that has died, left or released it. */
-    OWNERSHIP("a lease is taken from no node that is alive"),
+    OWNERSHIP("a lease is never taken from a live node"),
     /**
      * A node whose lease expired during a call starts no further call under it, because external stores cannot be
      * fenced.
      */
-    SILENCE("a node that comes out of a call with its lease run out begins no other under it"),
+    SILENCE("a node whose lease expired during a call starts no further call under that lease"),
     /** Irreversible effects happen once per event, however often a store is rebuilt. */
-    REPLAYS("a rebuild says of each event that the child had got before that it is a replay, and of no other"),
+    REPLAYS("a rebuild marks an event as replayed if and only if the child had already received it"),
     /** A rebuilt store has the same contents as a store that received every event from the start. */
-    REBUILT("a rebuilt store holds all that its history says"),
+    REBUILT("a rebuilt store contains every event of its history"),
     /** A caller waiting for a child receives the correct outcome promptly. */
-    WAITS("who waits is told what has become of the event, as soon as it is known"),
+    WAITS("a waiting caller receives the event's outcome as soon as it is known"),
     /** Totals equal the sums of the entities' contributions. */
     TOTALS("totals across entities equal a recomputation from the history"),
     /** A cursor belongs to a single attachment, and a child attached at the tail receives no earlier events. */
-    EPOCH("a cursor moves only in its own epoch, and a child that is attached at the tail is replayed nothing"),
+    EPOCH("a cursor moves only in its own epoch, and a child attached at the tail receives no earlier events"),
     /** A child never receives an event that its filter rejects. */
-    FILTER("no child gets what its filter keeps out"),
+    FILTER("a child never receives an event that its filter rejects"),
     /** A delayed record is never delivered early. */
-    DELAY("a delayed record is never early"),
+    DELAY("a delayed record is never delivered early"),
     /** Every record that was skipped is counted. */
-    LOSS_COUNTED("every record that was gone before it was delivered is counted as lost"),
+    LOSS_COUNTED("every record deleted before delivery is counted as lost"),
     /** Every redelivery has an observed cause. */
-    CAUSE("what was acknowledged is delivered again only for a cause"),
+    CAUSE("an acknowledged event is redelivered only after a failure or a change of owner"),
     /** Only failed events are parked, and each is eventually applied, filtered or discarded on request. */
-    PARKING("only what failed is parked, and nothing parked vanishes"),
+    PARKING("only failed events are parked, and no parked event is lost"),
     /** Published equals applied, gated, skipped, filtered, parked, discarded, lost and pending. */
     CONSERVATION("published = applied + gated + skipped + filtered + parked + discarded + lost + pending"),
     /** No worker busy-loops while idle. */
-    PROGRESS("no worker goes on at once, again and again, when there is nothing to do"),
+    PROGRESS("no worker busy-loops while idle"),
     /** A closed process has left nothing behind. */
     NOTHING_REMAINS("after close() no task, lease, node or running call remains"),
     /** After faults stop, every committed event is settled at every child. */
     CONVERGENCE("when faults stop, every committed event is settled at every child"),
     /** Once all events are settled, every engine reports that it is healthy. */
-    HEALTH("when everything is settled, every engine says that nothing is behind and nothing stuck");
+    HEALTH("once all events are settled, every engine reports that it is drained and healthy");
 
     private final String sentence;
 

@@ -17,10 +17,10 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.simulation.Attached.Done;
-import dev.fanout.testkit.simulation.Attached.Place;
-import dev.fanout.testkit.simulation.Attached.Story;
-import dev.fanout.testkit.simulation.PublishedLog.Entry;
+import dev.fanout.testkit.simulation.AttachmentModel.CommittedEffect;
+import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
+import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
+import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -41,27 +41,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class Model {
 
-    final Owners owners;
-    final Published published;
-    private final Verdict verdict;
-    private final Clock clock;
+    final LeaseModel leaseModel;
+    final LogModel logModel;
+    private final ViolationReporter violations;
+    private final DatabaseClock clock;
     private final Trace trace;
-    private final Awaited awaited;
-    private final Effects effects;
-    private final DeliveryRules deliveries;
-    private final StepRules steps;
-    private final Map<Integer, Attached> attached = new TreeMap<>();
+    private final PendingPublications pending;
+    private final TransactionalEffects effects;
+    private final DeliveryChecker deliveries;
+    private final CheckpointChecker checkpoints;
+    private final Map<Integer, AttachmentModel> attached = new TreeMap<>();
 
-    Model(Verdict verdict, Clock clock, Trace trace, MemoryDatabase database) {
-        this.verdict = verdict;
+    Model(ViolationReporter violations, DatabaseClock clock, Trace trace, MemoryDatabase database) {
+        this.violations = violations;
         this.clock = clock;
         this.trace = trace;
-        this.published = new Published(verdict);
-        this.owners = new Owners(verdict);
-        this.awaited = new Awaited(verdict);
-        this.effects = new Effects(database, verdict);
-        this.deliveries = new DeliveryRules(verdict, owners, clock);
-        this.steps = new StepRules(verdict);
+        this.logModel = new LogModel(violations);
+        this.leaseModel = new LeaseModel(violations);
+        this.pending = new PendingPublications(violations);
+        this.effects = new TransactionalEffects(database, violations);
+        this.deliveries = new DeliveryChecker(violations, leaseModel, clock);
+        this.checkpoints = new CheckpointChecker(violations);
     }
 
     // Application commits
@@ -71,8 +71,8 @@ final class Model {
         for (Appended append : appends) {
             for (String stream : new TreeSet<>(append.streams())) {
                 append.events()
-                        .forEach(event -> awaited.committed(
-                                published.no(stream), append.entity(), event.event(), event.version()));
+                        .forEach(event -> pending.committed(
+                                logModel.streamNo(stream), append.entity(), event.event(), event.version()));
             }
         }
     }
@@ -82,39 +82,41 @@ final class Model {
     /** Streams or children were declared, attached, detached, paused or resumed. */
     void changed(Store<?> store, Layout layout) {
         for (Layout.Stream stream : layout.streams()) {
-            published.declared(stream);
+            logModel.declared(stream);
         }
-        Set<Integer> there = new HashSet<>();
+        Set<Integer> present = new HashSet<>();
         for (Stored stored : store.attachments().all()) {
             Layout.Attachment attachment = stored.attachment();
             if (stored.state() != State.DETACHED) {
-                there.add(attachment.no());
+                present.add(attachment.no());
                 changed(attachment, store, layout);
             }
         }
-        current().stream().filter(one -> !there.contains(one.attachment.no())).forEach(this::end);
+        current().stream()
+                .filter(attachmentModel -> !present.contains(attachmentModel.attachment.no()))
+                .forEach(this::end);
     }
 
     private void changed(Layout.Attachment attachment, Store<?> store, Layout layout) {
-        Attached known = attached.get(attachment.no());
+        AttachmentModel known = attached.get(attachment.no());
         if (known == null) {
             begin(attachment, store, layout);
             return;
         }
         if (!known.attachment.child().equals(attachment.child())) {
             // it replaces its predecessor, or a crash has undone the replacement
-            owners.raised(known.attachment.child(), known.places().size());
-            owners.raised(attachment.child(), known.places().size());
-            known.succeed(current(attachment.child()));
+            leaseModel.clearOwners(known.attachment.child(), known.partitions().size());
+            leaseModel.clearOwners(attachment.child(), known.partitions().size());
+            known.setPredecessor(current(attachment.child()));
         }
         known.attachment = attachment;
-        known.revive();
-        if (known.isFilled() && isCalledOff(known.child, store)) {
-            known.callOff();
+        known.reactivate();
+        if (known.isBackfilled() && isCancelled(known.child, store)) {
+            known.cancel();
         }
     }
 
-    private static boolean isCalledOff(Child child, Store<?> store) {
+    private static boolean isCancelled(Child child, Store<?> store) {
         return store.history()
                 .latest(child.name())
                 .filter(rebuild -> rebuild.state() == Rebuild.State.CANCELLED)
@@ -122,133 +124,142 @@ final class Model {
     }
 
     private void begin(Layout.Attachment attachment, Store<?> store, Layout layout) {
-        Optional<Layout.Rebuilding> filling = layout.rebuilds().stream()
+        Optional<Layout.Rebuilding> rebuilding = layout.rebuilds().stream()
                 .filter(rebuild -> rebuild.attachment() == attachment.no())
                 .findFirst();
-        Attached serving = current(attachment.declared());
-        Attached begun = new Attached(attachment, filling);
-        for (int partition = 0; partition < published.partitionsOf(attachment.stream()); partition++) {
-            PublishedLog log = published.log(new StreamPartition(attachment.stream(), partition));
-            PublishedLog history = published.log(new StreamPartition(published.no(begun.child.root()), partition));
-            begun.begin(partition, new Place(log, history, store.cursors().cursor(attachment, partition)));
-            long anchor = begun.place(partition).anchor;
-            long wanted = begun.isFilled() && serving != null
-                    ? filledFrom(serving, log)
-                    : begun.child.fromBeginning() ? log.first() : log.head();
-            if (anchor != wanted) {
-                verdict.broken(Invariant.EPOCH, begun + " begins at " + anchor + " instead of " + wanted);
+        AttachmentModel serving = current(attachment.declared());
+        AttachmentModel created = new AttachmentModel(attachment, rebuilding);
+        for (int partition = 0; partition < logModel.partitionsOf(attachment.stream()); partition++) {
+            PartitionLog log = logModel.log(new StreamPartition(attachment.stream(), partition));
+            PartitionLog history =
+                    logModel.log(new StreamPartition(logModel.streamNo(created.child.root()), partition));
+            created.addPartition(
+                    partition, new PartitionModel(log, history, store.cursors().cursor(attachment, partition)));
+            long startPosition = created.partition(partition).startPosition;
+            long expected = created.isBackfilled() && serving != null
+                    ? expectedRebuildPosition(serving, log)
+                    : created.child.fromBeginning() ? log.first() : log.head();
+            if (startPosition != expected) {
+                violations.violated(
+                        Invariant.EPOCH, created + " starts at " + startPosition + " instead of " + expected);
             }
         }
-        Attached before = current(attachment.child());
-        if (before != null) {
-            end(before);
-            begun.succeed(before);
+        AttachmentModel predecessor = current(attachment.child());
+        if (predecessor != null) {
+            end(predecessor);
+            created.setPredecessor(predecessor);
         }
-        owners.raised(attachment.child(), published.partitionsOf(attachment.stream()));
-        attached.put(attachment.no(), begun);
+        leaseModel.clearOwners(attachment.child(), logModel.partitionsOf(attachment.stream()));
+        attached.put(attachment.no(), created);
     }
 
     /**
      * Returns the child's position. A child that has not processed any record has not waited for records that are not
      * due.
      */
-    private long filledFrom(Attached serving, PublishedLog log) {
-        Place place = serving.place(log.partition());
+    private long expectedRebuildPosition(AttachmentModel serving, PartitionLog log) {
+        PartitionModel partitionModel = serving.partition(log.partition());
         Duration delay = serving.child.delay();
-        long stands = Math.max(place.cursor.position(), log.first());
-        boolean moved = place.cursor.position() > place.anchor;
+        long current = Math.max(partitionModel.cursor.position(), log.first());
+        boolean moved = partitionModel.cursor.position() > partitionModel.startPosition;
         return moved || delay.isZero()
-                ? stands
-                : Math.min(stands, log.due(clock.instant().minus(delay)));
+                ? current
+                : Math.min(current, log.firstAfter(clock.instant().minus(delay)));
     }
 
-    private void end(Attached one) {
-        one.end();
-        owners.raised(one.attachment.child(), one.places().size());
+    private void end(AttachmentModel attachmentModel) {
+        attachmentModel.end();
+        leaseModel.clearOwners(
+                attachmentModel.attachment.child(), attachmentModel.partitions().size());
     }
 
     /** Records a relay's publication to partitions. */
     void published(Lease lease, Collection<StreamPartition> partitions, Log stored) {
-        owners.wrote(lease);
+        leaseModel.wrote(lease);
         for (StreamPartition at : partitions) {
-            catchUp(published.log(at), at, stored);
+            catchUp(logModel.log(at), at, stored);
         }
     }
 
-    private void catchUp(PublishedLog log, StreamPartition at, Log stored) {
+    private void catchUp(PartitionLog log, StreamPartition at, Log stored) {
         for (LogRecord record : stored.read(at, log.head(), Integer.MAX_VALUE, Long.MAX_VALUE, Duration.ZERO)
                 .records()) {
             Entry entry = log.add(record);
-            published.home(at.stream(), entry, log);
-            awaited.published(at.stream(), entry);
+            logModel.home(at.stream(), entry, log);
+            pending.published(at.stream(), entry);
             trace.add(entry.id().getLeastSignificantBits());
         }
     }
 
     /** Records the deletion of a position range. */
-    void removed(StreamPartition at, long from, long to) {
-        published.log(at).remove(from, to);
+    void removed(StreamPartition at, long from, long target) {
+        logModel.log(at).remove(from, target);
     }
 
     /** Checks the start of a projection call. */
-    void delivering(@Nullable Attached to, Lease lease, Event event) {
-        Entry entry = to == null ? null : published.entry(to, event);
-        if (to == null || entry == null) {
+    void delivering(@Nullable AttachmentModel target, Lease lease, Event event) {
+        Entry entry = target == null ? null : logModel.entry(target, event);
+        if (target == null || entry == null) {
             // a node may still cache a record that a crash undid
-            if (to == null || !awaited.wasPublished(to.attachment.stream(), event.id())) {
-                verdict.broken(
+            if (target == null || !pending.wasPublished(target.attachment.stream(), event.id())) {
+                violations.violated(
                         Invariant.COMMITTED_ONLY,
-                        lease + " hands over v" + event.version() + " of " + event.entity()
+                        lease + " delivers v" + event.version() + " of " + event.entity()
                                 + ", which was never published there");
             }
             return;
         }
         trace.add(entry.position());
-        deliveries.delivering(to, lease, entry, event.replayed());
+        deliveries.delivering(target, lease, entry, event.replayed());
     }
 
     /** Records that a projection applied an event. */
-    void acknowledged(Attached by, Lease lease, Entry entry) {
-        Story story = by.story(entry.entityNo());
-        story.acknowledged.put(entry.version(), deliveries.causes(by, lease));
-        story.reached = Math.max(story.reached, entry.version());
+    void acknowledged(AttachmentModel applier, Lease lease, Entry entry) {
+        EntityModel entityModel = applier.entityModel(entry.entityNo());
+        entityModel.acknowledged.put(entry.version(), deliveries.redeliveryCauses(applier, lease));
+        entityModel.highestAcknowledged = Math.max(entityModel.highestAcknowledged, entry.version());
     }
 
     /** Records the effects that a transactional delivery committed with a checkpoint. */
-    void committed(Advance step, Collection<Entry> entries) {
-        Attached by = attached.get(step.attachment().no());
-        if (by != null) {
-            entries.forEach(entry -> effected(by, step, entry, OptionalInt.empty()));
-            entries.forEach(entry -> effects.committed(by.child, entry));
-            entries.forEach(entry -> effects.check(by.child, entry));
+    void committed(Advance checkpoint, Collection<Entry> entries) {
+        AttachmentModel applier = attached.get(checkpoint.attachment().no());
+        if (applier != null) {
+            entries.forEach(entry -> recordEffect(applier, checkpoint, entry, OptionalInt.empty()));
+            entries.forEach(entry -> effects.committed(applier.child, entry));
+            entries.forEach(entry -> effects.check(applier.child, entry));
         }
     }
 
-    private void effected(Attached by, Advance step, Entry entry, OptionalInt passedTo) {
-        if (by.story(entry.entityNo()).acknowledged.containsKey(entry.version())) {
-            verdict.broken(Invariant.EXACTLY_ONCE, by + ": the effect of " + entry + " was committed twice");
+    private void recordEffect(AttachmentModel applier, Advance checkpoint, Entry entry, OptionalInt forwardedTo) {
+        if (applier.entityModel(entry.entityNo()).acknowledged.containsKey(entry.version())) {
+            violations.violated(Invariant.EXACTLY_ONCE, applier + ": the effect of " + entry + " was committed twice");
         }
-        deliveries.order(by, by.place(step.partition()).logOf(entry), entry);
-        acknowledged(by, step.lease(), entry);
-        by.done(new Done(step.partition(), step.to().step(), entry, passedTo));
+        deliveries.checkOrder(applier, applier.partition(checkpoint.partition()).logOf(entry), entry);
+        acknowledged(applier, checkpoint.lease(), entry);
+        applier.addEffect(
+                new CommittedEffect(checkpoint.partition(), checkpoint.to().step(), entry, forwardedTo));
     }
 
     /** Checks and records a committed checkpoint. */
-    void advanced(Advance step, Store<?> store) {
-        owners.wrote(step.lease());
-        Attached of = attached.get(step.attachment().no());
-        if (of == null) {
-            verdict.broken(Invariant.EPOCH, step.lease() + " moved the cursor of an unknown attachment");
+    void advanced(Advance checkpoint, Store<?> store) {
+        leaseModel.wrote(checkpoint.lease());
+        AttachmentModel owner = attached.get(checkpoint.attachment().no());
+        if (owner == null) {
+            violations.violated(Invariant.EPOCH, checkpoint.lease() + " moved the cursor of an unknown attachment");
             return;
         }
-        forwarded(of, step);
-        if (of.child.isQueue()) {
-            enqueued(of, step);
+        forwarded(owner, checkpoint);
+        if (owner.child.isQueue()) {
+            enqueued(owner, checkpoint);
         }
-        steps.advanced(of, step);
-        trace.add(step.to().position());
-        if (!store.cursors().cursor(step.attachment(), step.partition()).equals(step.to())) {
-            verdict.broken(Invariant.CURSOR, of + " is not stored where it went: " + step.to());
+        checkpoints.advanced(owner, checkpoint);
+        trace.add(checkpoint.to().position());
+        if (!store.cursors()
+                .cursor(checkpoint.attachment(), checkpoint.partition())
+                .equals(checkpoint.to())) {
+            violations.violated(
+                    Invariant.CURSOR,
+                    owner + " has a stored cursor that differs from its checkpoint: " + checkpoint.to());
         }
     }
 
@@ -256,84 +267,85 @@ final class Model {
      * Records the events that a queue's gates passed, which the same checkpoint enqueued. Queue contents are checked at
      * the end of the run.
      */
-    private void enqueued(Attached of, Advance step) {
-        Place place = of.place(step.partition());
+    private void enqueued(AttachmentModel owner, Advance checkpoint) {
+        PartitionModel partitionModel = owner.partition(checkpoint.partition());
         // requeued events are behind the cursor
-        long from = step.gates().keySet().stream()
-                .flatMap(entity -> of.story(entity).parked.values().stream())
-                .reduce(place.cursor.position(), Math::min);
-        for (long at = from; at < place.log.head(); at++) {
-            Entry entry = place.log.get(at);
-            long gate = step.gates().getOrDefault(entry.entityNo(), 0L);
-            if (entry.version() <= gate && entry.version() > of.story(entry.entityNo()).gate) {
-                effected(of, step, entry, OptionalInt.empty());
+        long from = checkpoint.gates().keySet().stream()
+                .flatMap(entity -> owner.entityModel(entity).parked.values().stream())
+                .reduce(partitionModel.cursor.position(), Math::min);
+        for (long at = from; at < partitionModel.log.head(); at++) {
+            Entry entry = partitionModel.log.get(at);
+            long gate = checkpoint.gates().getOrDefault(entry.entityNo(), 0L);
+            if (entry.version() <= gate && entry.version() > owner.entityModel(entry.entityNo()).gate) {
+                recordEffect(owner, checkpoint, entry, OptionalInt.empty());
             }
         }
     }
 
     /** Records the versions that an owner reported as delivered after the attachment ended. */
-    void noted(Layout.Attachment attachment, Map<Long, Long> versions) {
-        Attached of = attached.get(attachment.no());
-        if (of != null) {
-            versions.forEach((entity, version) -> of.story(entity).noted = Math.max(of.story(entity).noted, version));
+    void reportedLate(Layout.Attachment attachment, Map<Long, Long> versions) {
+        AttachmentModel owner = attached.get(attachment.no());
+        if (owner != null) {
+            versions.forEach((entity, version) ->
+                    owner.entityModel(entity).reportedLate = Math.max(owner.entityModel(entity).reportedLate, version));
         }
     }
 
-    private void forwarded(Attached of, Advance step) {
-        List<Forward> inOrder = step.forwarded().stream()
+    private void forwarded(AttachmentModel owner, Advance checkpoint) {
+        List<Forward> inOrder = checkpoint.forwarded().stream()
                 .sorted(Comparator.comparingLong(Forward::position))
                 .toList();
-        PublishedLog log = of.place(step.partition()).log;
+        PartitionLog log = owner.partition(checkpoint.partition()).log;
         for (Forward forward : inOrder) {
             Entry entry = log.get(forward.position());
-            effected(of, step, entry, OptionalInt.of(forward.route().stream()));
-            awaited.committed(forward.route().stream(), entry.entity(), entry.id(), entry.version());
+            recordEffect(owner, checkpoint, entry, OptionalInt.of(forward.route().stream()));
+            pending.committed(forward.route().stream(), entry.entity(), entry.id(), entry.version());
         }
     }
 
     /** Reconciles the model with the database after a crash and restart. */
     void crashed(Store<MemoryTransaction> store) {
         changed(store, store.leases().survey().layout());
-        Recovery recovery = new Recovery(store, verdict, awaited);
-        recovery.leases(owners);
-        published.logs().forEach(recovery::log);
-        current().forEach(recovery::attached);
+        CrashRecovery recovery = new CrashRecovery(store, violations, pending);
+        recovery.restoreLeases(leaseModel);
+        logModel.logs().forEach(recovery::rollBackLog);
+        current().forEach(recovery::rollBackAttachment);
         effects.crashed();
         disturbed();
     }
 
     /** Records a rejected checkpoint, after which the worker reloads its state. */
-    void refused(Advance step) {
-        Attached of = attached.get(step.attachment().no());
-        if (of != null) {
-            of.disturbed();
-            of.place(step.partition()).deceived = false;
+    void checkpointRejected(Advance checkpoint) {
+        AttachmentModel owner = attached.get(checkpoint.attachment().no());
+        if (owner != null) {
+            owner.disturbed();
+            owner.partition(checkpoint.partition()).mayBeStale = false;
         }
     }
 
     /** Records a loss of connections or memory, after which any event may be redelivered. */
     void disturbed() {
-        attached.values().forEach(Attached::disturbed);
+        attached.values().forEach(AttachmentModel::disturbed);
     }
 
     // Final checks
 
     /** Returns whether all committed events are published and processed by every child. */
     boolean isSettled() {
-        return awaited.count() == 0 && current().stream().allMatch(Attached::isCaughtUp);
+        return pending.count() == 0 && current().stream().allMatch(AttachmentModel::isCaughtUp);
     }
 
     /** Describes what is not yet settled. */
-    List<String> missing() {
+    List<String> unsettled() {
         List<String> missing = new ArrayList<>();
-        if (awaited.count() > 0) {
-            missing.add(awaited.count() + " rows are not published");
+        if (pending.count() > 0) {
+            missing.add(pending.count() + " rows are not published");
         }
-        for (Attached one : current()) {
-            one.places().forEach((partition, place) -> {
-                if (place.cursor.position() < place.log.head()) {
-                    missing.add(one + "/" + partition + " stands at " + place.cursor.position() + " of "
-                            + place.log.head());
+        for (AttachmentModel attachmentModel : current()) {
+            attachmentModel.partitions().forEach((partition, partitionModel) -> {
+                if (partitionModel.cursor.position() < partitionModel.log.head()) {
+                    missing.add(attachmentModel + "/" + partition + " is at " + partitionModel.cursor.position()
+                            + " of " + partitionModel.log.head());
                 }
             });
         }
@@ -341,50 +353,56 @@ final class Model {
     }
 
     /** Returns the attached children. */
-    List<Attached> current() {
-        return attached.values().stream().filter(one -> !one.isOver()).toList();
+    List<AttachmentModel> current() {
+        return attached.values().stream()
+                .filter(attachmentModel -> !attachmentModel.isEnded())
+                .toList();
     }
 
     @Nullable
-    Attached current(String child) {
+    AttachmentModel current(String child) {
         return current().stream()
-                .filter(one -> one.attachment.child().equals(child))
+                .filter(attachmentModel -> attachmentModel.attachment.child().equals(child))
                 .findFirst()
                 .orElse(null);
     }
 
-    Effects effects() {
+    TransactionalEffects effects() {
         return effects;
     }
 
     /** Checks that the sweep has kept the cursors in use. */
     void checkCursors(Store<?> store) {
-        for (Attached one : current()) {
-            for (Map.Entry<Integer, Place> place : one.places().entrySet()) {
-                if (!store.cursors().cursor(one.attachment, place.getKey()).equals(place.getValue().cursor)) {
-                    verdict.broken(Invariant.CURSOR, one + "/" + place.getKey() + " lost its cursor");
+        for (AttachmentModel attachmentModel : current()) {
+            for (Map.Entry<Integer, PartitionModel> partitionModel :
+                    attachmentModel.partitions().entrySet()) {
+                if (!store.cursors()
+                        .cursor(attachmentModel.attachment, partitionModel.getKey())
+                        .equals(partitionModel.getValue().cursor)) {
+                    violations.violated(
+                            Invariant.CURSOR, attachmentModel + "/" + partitionModel.getKey() + " lost its cursor");
                 }
             }
         }
     }
 
     @Nullable
-    Attached attachment(int no) {
+    AttachmentModel attachment(int no) {
         return attached.get(no);
     }
 
     /** Returns a child's attachments numbered {@code no} or higher, including ended ones. */
-    List<Attached> since(String child, int no) {
+    List<AttachmentModel> attachmentsSince(String child, int no) {
         return attached.values().stream()
-                .filter(one -> one.attachment.no() >= no && one.child.name().equals(child))
+                .filter(attachmentModel -> attachmentModel.attachment.no() >= no
+                        && attachmentModel.child.name().equals(child))
                 .toList();
     }
 
     /** Returns the outcomes of an entity's events in the given attachments; empty if none was published. */
-    List<Story> stories(List<Attached> of, EntityRef entity) {
-        return published
-                .numbers(entity)
-                .flatMap(no -> of.stream().map(one -> one.story(no)))
+    List<EntityModel> entityModels(List<AttachmentModel> owner, EntityRef entity) {
+        return logModel.entityNumbers(entity)
+                .flatMap(no -> owner.stream().map(attachmentModel -> attachmentModel.entityModel(no)))
                 .toList();
     }
 }

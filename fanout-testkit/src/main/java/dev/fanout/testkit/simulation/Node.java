@@ -18,10 +18,10 @@ import java.util.function.UnaryOperator;
 /** A simulated process with a real engine and hooks for fault injection. */
 final class Node {
 
-    private final World world;
+    private final SimulationContext context;
     private final VirtualProcess process;
     private final MemoryStore raw;
-    private final Witness witness;
+    private final RecordingStore recordingStore;
     private final Connection connection;
     private final UnreliableWakes wakes;
     private final List<Child> children;
@@ -29,22 +29,22 @@ final class Node {
     private boolean closing;
 
     Node(
-            World world,
+            SimulationContext context,
             String name,
             Duration lease,
             List<Child> children,
-            UnaryOperator<Store<MemoryTransaction>> change) {
-        this.world = world;
+            UnaryOperator<Store<MemoryTransaction>> storeDecorator) {
+        this.context = context;
         this.children = children;
-        this.process = world.newProcess(name);
-        this.raw = world.database().connect(process);
-        this.witness = new Witness(change.apply(raw), world.model(), world::now);
-        this.connection = new Connection(world, process);
-        this.wakes = new UnreliableWakes(world, process, raw);
+        this.process = context.newProcess(name);
+        this.raw = context.database().connect(process);
+        this.recordingStore = new RecordingStore(storeDecorator.apply(raw), context.model(), context::now);
+        this.connection = new Connection(context, process);
+        this.wakes = new UnreliableWakes(context, process, raw);
         FanoutBuilder<MemoryTransaction> builder = Fanout.builder(
-                        new UnreliableStore(witness, connection, wakes, world.lines()))
+                        new UnreliableStore(recordingStore, connection, wakes, context.queueChecker()))
                 .nodeName(name)
-                .codec(new Numbers())
+                .codec(new IntegerCodec())
                 .settings(settings(lease));
         declare(builder);
         this.fanout = builder.build();
@@ -52,33 +52,33 @@ final class Node {
 
     private void declare(FanoutBuilder<MemoryTransaction> builder) {
         builder.stream(Child.ASSETS, s -> stream(s, 0).entities("asset"));
-        if (world.options().twoStreams()) {
+        if (context.options().twoStreams()) {
             builder.stream(Child.ORDERS, s -> stream(s, 1).entities("order"));
         }
-        if (world.options().children().contains(Child.COPIER)) {
+        if (context.options().children().contains(Child.COPIER)) {
             builder.stream(Child.COPIES, s -> stream(s, 1));
         }
-        SimulatedChild lines = new SimulatedChild(world, process, witness, Child.LINES, 0);
-        builder.filter(Lines.FICKLE, event -> lines.passes(event, 0.05))
-                .instanceFilter(Lines.FICKLE, config -> event -> lines.passes(event, 0.3));
+        SimulatedChild queueChild = new SimulatedChild(context, process, recordingStore, Child.QUEUE, 0);
+        builder.filter(QueueWorkload.FLAKY_FILTER, event -> queueChild.passes(event, 0.05))
+                .instanceFilter(QueueWorkload.FLAKY_FILTER, config -> event -> queueChild.passes(event, 0.3));
         children.forEach(child -> builder.child(child.name(), spec -> spec(child, spec)));
     }
 
     private StreamSpec stream(StreamSpec spec, int lane) {
-        StreamSpec sized = spec.partitions(world.options().partitions())
-                .lane(lane % world.options().lanes());
-        return world.options().has(Fault.RETENTION) ? sized.retention(Duration.ofSeconds(4)) : sized;
+        StreamSpec sized = spec.partitions(context.options().partitions())
+                .lane(lane % context.options().lanes());
+        return context.options().has(Fault.RETENTION) ? sized.retention(Duration.ofSeconds(4)) : sized;
     }
 
     private ChildSpec<MemoryTransaction> spec(Child child, ChildSpec<MemoryTransaction> named) {
-        SimulatedChild simulated = new SimulatedChild(world, process, witness, child, 0);
+        SimulatedChild simulated = new SimulatedChild(context, process, recordingStore, child, 0);
         ChildSpec<MemoryTransaction> spec = named.of(child.stream()).delay(child.delay());
         spec = switch (child.kind()) {
             case PLAIN -> spec.projection(simulated);
             case SELF_GATED -> spec.selfGated(simulated);
             case TRANSACTIONAL -> spec.transactional(simulated);
             case STREAM -> spec.stream(Child.COPIES);
-            case QUEUE -> spec.queue().filter(Lines.FICKLE);
+            case QUEUE -> spec.queue().filter(QueueWorkload.FLAKY_FILTER);
         };
         spec = child.fromBeginning() ? spec.fromBeginning() : spec;
         spec = child.evenOnly() ? spec.filter(Filter.type(Child.EVEN)) : spec;
@@ -87,11 +87,11 @@ final class Node {
     }
 
     private Settings settings(Duration lease) {
-        Options options = world.options();
-        boolean forgetful = options.has(Fault.RETENTION);
+        Options options = context.options();
+        boolean shortRetention = options.has(Fault.RETENTION);
         return Settings.defaults()
                 .retentionFloor(Duration.ofSeconds(1))
-                .reconcileInterval(forgetful ? Duration.ofMillis(100) : Duration.ofSeconds(1))
+                .reconcileInterval(shortRetention ? Duration.ofMillis(100) : Duration.ofSeconds(1))
                 .pollInterval(options.patient() ? Duration.ofHours(1) : Duration.ofSeconds(1))
                 .leaseLength(Duration.ofDays(1)) // otherwise a long heartbeat interval is rejected
                 .heartbeatInterval(lease.dividedBy(4))
@@ -133,7 +133,7 @@ final class Node {
     }
 
     boolean isAlive() {
-        return !process.isOver();
+        return !process.isTerminated();
     }
 
     /** Returns whether the node accepts calls. A closing node rejects them. */
@@ -147,14 +147,14 @@ final class Node {
         return fanout().close(timeout);
     }
 
-    boolean knowsAll() {
-        return children.size() == world.options().children().size();
+    boolean declaresAllChildren() {
+        return children.size() == context.options().children().size();
     }
 
     /** Kills the process, like SIGKILL. The database detects the lost connections after {@code noticed}. */
-    void kill(Duration noticed) {
+    void kill(Duration detectionDelay) {
         process.kill();
-        world.later(noticed, raw::close);
+        context.schedule(detectionDelay, raw::close);
     }
 
     @Override

@@ -49,7 +49,7 @@ public record Options(
         boolean patient,
         Set<Use> uses) {
 
-    private static final int[] SLABS = {1, 2, 3, 8, 64};
+    private static final int[] SLAB_SIZES = {1, 2, 3, 8, 64};
 
     /** Copies the collections, in an order that is the same in every process. */
     public Options {
@@ -95,7 +95,7 @@ public record Options(
                         Duration.ofSeconds(5 + random.nextInt(20)),
                         Duration.ofMillis(50 + random.nextInt(400)),
                         Duration.ofSeconds(3 + random.nextInt(6)),
-                        SLABS[random.nextInt(SLABS.length)],
+                        SLAB_SIZES[random.nextInt(SLAB_SIZES.length)],
                         wakeMode,
                         wakeMode == WakeMode.ADAPTIVE && random.nextInt(2) == 0,
                         Set.of())
@@ -126,7 +126,7 @@ public record Options(
         all.addAll(more);
         Set<String> needed = new LinkedHashSet<>(children);
         if (all.contains(Use.QUEUES)) {
-            needed.add(Child.LINES.name());
+            needed.add(Child.QUEUE.name());
         }
         if (all.contains(Use.TOTALS)) {
             needed.add(Child.TOTALS.name());
@@ -150,11 +150,11 @@ public record Options(
     }
 
     /** Selects the children. Omits delayed children if records are retained for only seconds. */
-    private static List<String> children(Random random, boolean twoStreams, boolean forgetful) {
+    private static List<String> children(Random random, boolean twoStreams, boolean shortRetention) {
         List<String> drawn = new ArrayList<>();
         for (Child child : Child.ALL) {
             boolean possible = (twoStreams || !child.stream().equals(Child.ORDERS))
-                    && (!forgetful || child.delay().isZero())
+                    && (!shortRetention || child.delay().isZero())
                     && (!child.stream().equals(Child.COPIES) || drawn.contains(Child.COPIER));
             if (random.nextInt(3) == 0 && possible) {
                 drawn.add(child.name());

@@ -9,8 +9,8 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.simulation.PublishedLog.Entry;
-import dev.fanout.testkit.simulation.Witness.Driver;
+import dev.fanout.testkit.simulation.PartitionLog.Entry;
+import dev.fanout.testkit.simulation.RecordingStore.Ownership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,33 +23,38 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedChild
         implements Projection, TransactionalProjection<MemoryTransaction>, Inspectable<SimulatedChild> {
 
-    private final World world;
+    private final SimulationContext context;
     private final VirtualProcess process;
-    private final Witness witness;
+    private final RecordingStore recordingStore;
     private final Child child;
     private final int generation;
 
-    SimulatedChild(World world, VirtualProcess process, Witness witness, Child child, int generation) {
-        this.world = world;
+    SimulatedChild(
+            SimulationContext context,
+            VirtualProcess process,
+            RecordingStore recordingStore,
+            Child child,
+            int generation) {
+        this.context = context;
         this.process = process;
-        this.witness = witness;
+        this.recordingStore = recordingStore;
         this.child = child;
         this.generation = generation;
     }
 
     @Override
     public SimulatedChild open(int number) {
-        return new SimulatedChild(world, process, witness, child, number);
+        return new SimulatedChild(context, process, recordingStore, child, number);
     }
 
     @Override
     public void drop(int number) {
-        world.derived().clear(child, number);
+        context.externalStores().clear(child, number);
     }
 
     @Override
     public Optional<?> read(int number, EntityRef entity) {
-        return Optional.of(List.copyOf(world.derived().versions(child, number, entity)));
+        return Optional.of(List.copyOf(context.externalStores().versions(child, number, entity)));
     }
 
     /**
@@ -57,22 +62,22 @@ final class SimulatedChild
      */
     @Override
     public void reset() {
-        if (world.chance(Fault.STALLS, 0.2)) {
-            process.standStill(world.upTo(world.options().lease().multipliedBy(3)));
+        if (context.injects(Fault.STALLS, 0.2)) {
+            process.stall(context.randomDuration(context.options().lease().multipliedBy(3)));
         }
-        if (process.isKilled() || world.chance(Fault.FAILING_CHILDREN, 0.2)) {
-            throw new IllegalStateException("a hiccup");
+        if (process.isKilled() || context.injects(Fault.FAILING_CHILDREN, 0.2)) {
+            throw new IllegalStateException("simulated transient failure");
         }
-        world.derived().clear(child, generation);
+        context.externalStores().clear(child, generation);
     }
 
     @Override
     public void reset(MemoryTransaction tx) {
-        Effects effects = world.model().effects();
+        TransactionalEffects effects = context.model().effects();
         if (child.equals(Child.TOTALS)) {
-            Totals.empty(tx, effects.entities(child));
+            RollupModel.clear(tx, effects.entities(child));
         }
-        effects.empty(child, tx);
+        effects.clear(child, tx);
     }
 
     @Override
@@ -89,27 +94,27 @@ final class SimulatedChild
      */
     @Override
     public List<Outcome> apply(List<Event> slab) {
-        Driver driver = driverOf(slab.get(0));
-        if (driver == null || process.isKilled()) {
-            return each(slab, driver);
+        Ownership ownership = ownershipOf(slab.get(0));
+        if (ownership == null || process.isKilled()) {
+            return applyEach(slab, ownership);
         }
-        world.model().owners.calling(driver.lease());
+        context.model().leaseModel.callStarted(ownership.lease());
         try {
-            return each(slab, driver);
+            return applyEach(slab, ownership);
         } finally {
-            world.model().owners.called(driver.lease(), world.now());
+            context.model().leaseModel.callEnded(ownership.lease(), context.now());
         }
     }
 
-    private List<Outcome> each(List<Event> slab, @Nullable Driver driver) {
-        boolean whole = world.random().nextBoolean();
+    private List<Outcome> applyEach(List<Event> slab, @Nullable Ownership ownership) {
+        boolean failsAsBatch = context.random().nextBoolean();
         List<Outcome> outcomes = new ArrayList<>();
         for (Event event : slab) {
-            Outcome outcome = apply(new Call(event, null, driver));
-            if (whole && outcome instanceof Outcome.Failed failed) {
+            Outcome outcome = apply(new ProjectionCall(event, null, ownership));
+            if (failsAsBatch && outcome instanceof Outcome.Failed failed) {
                 // the engine cannot determine which event failed
-                slab.forEach(one -> new Call(one, null, driver).fail());
-                throw new IllegalStateException("the whole slab failed", failed.cause());
+                slab.forEach(member -> new ProjectionCall(member, null, ownership).fail());
+                throw new IllegalStateException("the whole batch failed", failed.cause());
             }
             outcomes.add(outcome);
             if (!outcome.acknowledged()) {
@@ -121,14 +126,14 @@ final class SimulatedChild
 
     @Override
     public Outcome apply(Event event, @Nullable MemoryTransaction tx) {
-        return apply(new Call(event, tx, driverOf(event)));
+        return apply(new ProjectionCall(event, tx, ownershipOf(event)));
     }
 
     /** A filter function that accepts every event and fails with the given probability. */
-    boolean passes(Event event, double failing) {
-        if (world.chance(Fault.FAILING_CHILDREN, failing)) {
-            new Call(event, null, driverOf(event)).fail();
-            throw new IllegalStateException("a hiccup");
+    boolean passes(Event event, double failureProbability) {
+        if (context.injects(Fault.FAILING_CHILDREN, failureProbability)) {
+            new ProjectionCall(event, null, ownershipOf(event)).fail();
+            throw new IllegalStateException("simulated transient failure");
         }
         return true;
     }
@@ -138,42 +143,44 @@ final class SimulatedChild
     public List<Outcome> apply(List<Event> slab, MemoryTransaction tx) throws Exception {
         List<Outcome> outcomes = TransactionalProjection.super.apply(slab, tx);
         if (child.equals(Child.TOTALS) && outcomes.stream().allMatch(Outcome::acknowledged)) {
-            Totals.apply(tx, slab);
+            RollupModel.apply(tx, slab);
         }
         return outcomes;
     }
 
-    private @Nullable Driver driverOf(Event event) {
-        return witness.driver(child.name(), generation, world.model().published.partition(child, event));
+    private @Nullable Ownership ownershipOf(Event event) {
+        return recordingStore.ownership(
+                child.name(), generation, context.model().logModel.partition(child, event));
     }
 
-    private Outcome apply(Call call) {
+    private Outcome apply(ProjectionCall call) {
         call.begin();
-        Outcome outcome = process.isKilled() ? Outcome.failed(new IllegalStateException("killed")) : answer(call);
+        Outcome outcome =
+                process.isKilled() ? Outcome.failed(new IllegalStateException("killed")) : chooseOutcome(call);
         return call.end(outcome);
     }
 
-    private Outcome answer(Call call) {
-        dawdle(call);
-        if (world.isDown(child)) {
+    private Outcome chooseOutcome(ProjectionCall call) {
+        simulateLatency(call);
+        if (context.isStoreDown(child)) {
             return Outcome.failed(new IllegalStateException("the derived store is down"));
         }
-        if (world.isPoison(child, call.event)) {
-            return world.random().nextBoolean()
+        if (context.isPoison(child, call.event)) {
+            return context.random().nextBoolean()
                     ? Outcome.failed(new IllegalArgumentException("poison"))
                     : Outcome.park("poison");
         }
-        if (world.chance(Fault.FAILING_CHILDREN, 0.05)) {
-            return Outcome.failed(new IllegalStateException("a hiccup"));
+        if (context.injects(Fault.FAILING_CHILDREN, 0.05)) {
+            return Outcome.failed(new IllegalStateException("simulated transient failure"));
         }
-        return world.chance(Fault.ANSWERS, 0.08) ? unusual() : Outcome.applied();
+        return context.injects(Fault.ANSWERS, 0.08) ? parkSkipOrRetry() : Outcome.applied();
     }
 
-    private Outcome unusual() {
-        return switch (world.random().nextInt(4)) {
-            case 0 -> Outcome.park("set aside");
-            case 1 -> Outcome.skip("not of interest");
-            default -> Outcome.retry(world.upTo(Duration.ofMillis(800)));
+    private Outcome parkSkipOrRetry() {
+        return switch (context.random().nextInt(4)) {
+            case 0 -> Outcome.park("simulated rejection");
+            case 1 -> Outcome.skip("simulated skip");
+            default -> Outcome.retry(context.randomDuration(Duration.ofMillis(800)));
         };
     }
 
@@ -181,58 +188,58 @@ final class SimulatedChild
      * Simulates a slow projection. MUST NOT advance time while the transaction holds locks: a waiter would block the
      * only thread forever.
      */
-    private void dawdle(Call call) {
+    private void simulateLatency(ProjectionCall call) {
         if (call.tx != null && call.tx.id().isPresent()) {
             return;
         }
-        if (world.chance(Fault.SLOW_CHILDREN, 0.05)) {
-            process.takeTime(world.upTo(Duration.ofSeconds(2)));
+        if (context.injects(Fault.SLOW_CHILDREN, 0.05)) {
+            process.takeTime(context.randomDuration(Duration.ofSeconds(2)));
         }
-        if (world.chance(Fault.STALLS, 0.01)) {
-            process.standStill(world.upTo(world.options().lease().multipliedBy(2)));
+        if (context.injects(Fault.STALLS, 0.01)) {
+            process.stall(context.randomDuration(context.options().lease().multipliedBy(2)));
         }
     }
 
     /** The projection call for a single event. */
-    private final class Call {
+    private final class ProjectionCall {
         private final Event event;
         private final @Nullable MemoryTransaction tx;
-        private final @Nullable Driver driver;
-        private final @Nullable Attached to;
+        private final @Nullable Ownership ownership;
+        private final @Nullable AttachmentModel target;
         private final @Nullable Entry entry;
 
-        Call(Event event, @Nullable MemoryTransaction tx, @Nullable Driver driver) {
+        ProjectionCall(Event event, @Nullable MemoryTransaction tx, @Nullable Ownership ownership) {
             this.event = event;
             this.tx = tx;
-            this.driver = driver;
-            this.to = driver == null ? null : driver.attached();
-            this.entry = to == null ? null : world.model().published.entry(to, event);
+            this.ownership = ownership;
+            this.target = ownership == null ? null : ownership.attachmentModel();
+            this.entry = target == null ? null : context.model().logModel.entry(target, event);
         }
 
         void begin() {
-            if (driver != null) {
-                world.model().delivering(to, driver.lease(), event);
+            if (ownership != null) {
+                context.model().delivering(target, ownership.lease(), event);
             }
         }
 
         void fail() {
-            if (to != null && entry != null) {
-                to.failed(entry);
-            } else if (to != null) {
+            if (target != null && entry != null) {
+                target.failed(entry);
+            } else if (target != null) {
                 // a crash undid the publication, but the failed call still permits redelivery
-                to.disturbed();
+                target.disturbed();
             }
         }
 
         Outcome end(Outcome outcome) {
-            if (to == null || entry == null || driver == null) {
+            if (target == null || entry == null || ownership == null) {
                 return outcome;
             }
             if (!outcome.acknowledged()) {
                 fail();
             } else if (tx == null) {
-                world.derived().apply(child, generation, event);
-                world.model().acknowledged(to, driver.lease(), entry);
+                context.externalStores().apply(child, generation, event);
+                context.model().acknowledged(target, ownership.lease(), entry);
             } else {
                 write(tx, entry);
             }
@@ -241,14 +248,14 @@ final class SimulatedChild
 
         /** Writes an effect in the transaction, whose connection may have been lost meanwhile. */
         private void write(MemoryTransaction within, Entry effect) {
-            String row = Effects.row(child, effect);
+            String row = TransactionalEffects.row(child, effect);
             try {
-                within.put(row, Effects.with(within.get(row).orElse(""), effect));
+                within.put(row, TransactionalEffects.append(within.get(row).orElse(""), effect));
             } catch (FanoutException lost) {
                 fail();
                 throw lost;
             }
-            witness.staged(within).add(effect);
+            recordingStore.staged(within).add(effect);
         }
     }
 }

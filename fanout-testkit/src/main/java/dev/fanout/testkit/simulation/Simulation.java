@@ -27,13 +27,13 @@ import java.util.function.UnaryOperator;
 public final class Simulation {
 
     /** The time limit for delivering all events. */
-    private static final Duration BOUND = Duration.ofMinutes(5);
+    private static final Duration TIME_LIMIT = Duration.ofMinutes(5);
 
     /** The number of final rounds that follow a few transactions from their start to the last child. */
     private static final int ROUNDS = 3;
 
     private final Options options;
-    private UnaryOperator<Store<MemoryTransaction>> change = store -> store;
+    private UnaryOperator<Store<MemoryTransaction>> storeDecorator = store -> store;
 
     private Simulation(Options options) {
         this.options = options;
@@ -66,7 +66,7 @@ public final class Simulation {
      * @return this simulation
      */
     public Simulation stores(UnaryOperator<Store<MemoryTransaction>> between) {
-        change = Objects.requireNonNull(between, "between");
+        storeDecorator = Objects.requireNonNull(between, "between");
         return this;
     }
 
@@ -78,77 +78,85 @@ public final class Simulation {
      * @throws IllegalStateException if the run fails for another reason; the message explains how to reproduce it
      */
     public Report run() {
-        World world = new World(options);
+        SimulationContext context = new SimulationContext(options);
         try {
-            return live(world);
+            return runPhases(context);
         } catch (RuntimeException unexpected) {
             // a busy-looping worker is stopped by an exception
-            world.throwIfBroken();
+            context.throwIfViolated();
             throw new IllegalStateException(
-                    "seed " + options.seed() + " ended early; again: " + commandFor(options.seed()), unexpected);
+                    "seed " + options.seed() + " ended early; reproduce with: " + commandFor(options.seed()),
+                    unexpected);
         }
     }
 
-    private Report live(World world) {
-        Cluster cluster = new Cluster(world, change);
-        Application application = new Application(world, cluster);
-        Adversary adversary = new Adversary(world, cluster, application);
-        Rebuilders rebuilders = new Rebuilders(world, cluster);
-        Lines lines = new Lines(world, cluster.api().store());
-        lines.begin();
+    private Report runPhases(SimulationContext context) {
+        Cluster cluster = new Cluster(context, storeDecorator);
+        Application application = new Application(context, cluster);
+        FaultInjector faultInjector = new FaultInjector(context, cluster, application);
+        RebuildWorkload rebuildWorkload = new RebuildWorkload(context, cluster);
+        QueueWorkload queueWorkload =
+                new QueueWorkload(context, cluster.appendOnlyNode().store());
+        queueWorkload.start();
         cluster.start();
         application.start();
-        adversary.start();
-        rebuilders.start();
-        new Workers(world, cluster).start();
-        world.pass(options.chaos());
-        world.throwIfBroken();
-        converge(world, cluster, application, adversary, rebuilders);
-        rebuilders.check();
-        Totals.check(world);
-        lines.end();
+        faultInjector.start();
+        rebuildWorkload.start();
+        new ConsumerWorkload(context, cluster).start();
+        context.advance(options.chaos());
+        context.throwIfViolated();
+        converge(context, cluster, application, faultInjector, rebuildWorkload);
+        rebuildWorkload.check();
+        RollupModel.check(context);
+        queueWorkload.finish();
         cluster.close();
-        world.throwIfBroken();
+        context.throwIfViolated();
         return new Report(
                 options,
-                world.steps(),
-                world.model().published.records(),
-                world.tally(),
-                Duration.ofNanos(world.now()),
-                world.trace().hash());
+                context.steps(),
+                context.model().logModel.records(),
+                context.faultCounts(),
+                Duration.ofNanos(context.now()),
+                context.trace().hash());
     }
 
     private static void converge(
-            World world, Cluster cluster, Application application, Adversary adversary, Rebuilders rebuilders) {
-        world.calm();
-        adversary.restart();
+            SimulationContext context,
+            Cluster cluster,
+            Application application,
+            FaultInjector faultInjector,
+            RebuildWorkload rebuildWorkload) {
+        context.stopFaults();
+        faultInjector.restart();
         application.stop();
         cluster.heal();
-        adversary.relent();
-        world.passUntil(application::isDone, BOUND);
+        faultInjector.restoreChildren();
+        context.advanceUntil(application::isDone, TIME_LIMIT);
         for (int i = 0; i < ROUNDS; i++) {
-            application.meet();
-            awaitArrival(world, application);
+            application.startBurst();
+            awaitDelivery(context, application);
         }
-        if (!world.passUntil(rebuilders::isDone, BOUND)) {
-            world.broken(Invariant.CONVERGENCE, "after " + BOUND + " still " + rebuilders.underWay());
+        if (!context.advanceUntil(rebuildWorkload::isDone, TIME_LIMIT)) {
+            context.violated(
+                    Invariant.CONVERGENCE,
+                    "rebuilds still running after " + TIME_LIMIT + ": " + rebuildWorkload.inProgress());
         }
-        awaitArrival(world, application);
-        awaitHealth(world, cluster);
+        awaitDelivery(context, application);
+        awaitHealth(context, cluster);
     }
 
     /** Waits until every engine is healthy according to its own status rather than the model. */
-    private static void awaitHealth(World world, Cluster cluster) {
-        if (!world.passUntil(() -> cluster.alive().stream().allMatch(Simulation::isWell), BOUND)) {
+    private static void awaitHealth(SimulationContext context, Cluster cluster) {
+        if (!context.advanceUntil(() -> cluster.alive().stream().allMatch(Simulation::isHealthy), TIME_LIMIT)) {
             cluster.alive()
-                    .forEach(node -> world.broken(
+                    .forEach(node -> context.violated(
                             Invariant.HEALTH,
-                            node + " after " + BOUND + ": " + node.fanout().status()));
+                            node + " after " + TIME_LIMIT + ": " + node.fanout().status()));
         }
-        world.throwIfBroken();
+        context.throwIfViolated();
     }
 
-    private static boolean isWell(Node node) {
+    private static boolean isHealthy(Node node) {
         try {
             Status status = node.fanout().status();
             return status.isDrained() && status.isHealthy();
@@ -157,15 +165,15 @@ public final class Simulation {
         }
     }
 
-    private static void awaitArrival(World world, Application application) {
-        boolean arrived =
-                world.passUntil(() -> application.isDone() && world.model().isSettled(), BOUND);
-        world.throwIfBroken();
+    private static void awaitDelivery(SimulationContext context, Application application) {
+        boolean arrived = context.advanceUntil(
+                () -> application.isDone() && context.model().isSettled(), TIME_LIMIT);
+        context.throwIfViolated();
         if (!arrived) {
-            String missing = "after " + BOUND + ": " + world.model().missing();
-            world.broken(Invariant.CONVERGENCE, missing);
+            String missing = "after " + TIME_LIMIT + ": " + context.model().unsettled();
+            context.violated(Invariant.CONVERGENCE, missing);
         }
-        world.throwIfBroken();
+        context.throwIfViolated();
     }
 
     static String commandFor(long seed) {

@@ -8,8 +8,8 @@ final class Trace {
 
     private long hash = 0xcbf29ce484222325L;
 
-    void add(long what) {
-        hash = (hash ^ what) * PRIME;
+    void add(long value) {
+        hash = (hash ^ value) * PRIME;
         hash ^= hash >>> 29;
     }
 

@@ -15,15 +15,15 @@ import java.util.function.Supplier;
  *
  * @param claims the delegate
  * @param connection the connection
- * @param rules notified of every commit, even if the caller's response is lost
+ * @param checker notified of every commit, even if the caller's response is lost
  */
-record UnreliableClaims(Claims claims, Connection connection, LineRules rules) implements Claims {
+record UnreliableClaims(Claims claims, Connection connection, QueueChecker checker) implements Claims {
 
     private List<Claim> claimed(List<Long> lines, Duration lease, Supplier<List<Claim>> call) {
         return connection.write(() -> {
-            List<Claim> got = call.get();
-            rules.claimed(lines, got, lease, claims);
-            return got;
+            List<Claim> claimed = call.get();
+            checker.claimed(lines, claimed, lease, claims);
+            return claimed;
         });
     }
 
@@ -46,7 +46,7 @@ record UnreliableClaims(Claims claims, Connection connection, LineRules rules) i
     public List<Claim> acknowledge(List<Claim> items) {
         return connection.write(() -> {
             List<Claim> lost = claims.acknowledge(items);
-            rules.acknowledged(items, lost);
+            checker.acknowledged(items, lost);
             return lost;
         });
     }
@@ -55,7 +55,7 @@ record UnreliableClaims(Claims claims, Connection connection, LineRules rules) i
     public List<Claim> hold(List<Claim> items, Holding how) {
         return connection.write(() -> {
             List<Claim> lost = claims.hold(items, how);
-            rules.held(items, lost, how);
+            checker.releasedOrExtended(items, lost, how);
             return lost;
         });
     }

@@ -36,17 +36,17 @@ import java.util.Set;
 /** Routes a node's store calls through a connection that can fail. Appends use the application's own connections. */
 final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
 
-    private final Witness store;
+    private final RecordingStore store;
     private final Connection connection;
     private final UnreliableWakes wakes;
-    private final LineRules lines;
+    private final QueueChecker queueChecker;
 
-    UnreliableStore(Witness store, Connection connection, UnreliableWakes wakes, LineRules lines) {
+    UnreliableStore(RecordingStore store, Connection connection, UnreliableWakes wakes, QueueChecker queueChecker) {
         super(store);
         this.store = store;
         this.connection = connection;
         this.wakes = wakes;
-        this.lines = lines;
+        this.queueChecker = queueChecker;
     }
 
     @Override
@@ -185,12 +185,12 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
 
     @Override
     public Claims claims() {
-        return new UnreliableClaims(store.claims(), connection, lines);
+        return new UnreliableClaims(store.claims(), connection, queueChecker);
     }
 
     @Override
     public History history() {
-        return new UnreliableHistory(store.history(), connection, store::changed, store::emptied);
+        return new UnreliableHistory(store.history(), connection, store::changed, store::storeReset);
     }
 
     @Override

@@ -10,31 +10,31 @@ import org.jspecify.annotations.Nullable;
 /** A node's listener with injected faults: notifications can be duplicated, delayed, or lost while reconnecting. */
 final class UnreliableWakes implements Wakes {
 
-    private final World world;
+    private final SimulationContext context;
     private final VirtualProcess process;
     private final MemoryStore store;
 
     @Nullable
-    private Hearer hearer;
+    private Hearer listener;
 
-    private boolean broken;
-    private boolean unnoticed;
+    private boolean disconnected;
+    private boolean disconnectHidden;
 
-    UnreliableWakes(World world, VirtualProcess process, MemoryStore store) {
-        this.world = world;
+    UnreliableWakes(SimulationContext context, VirtualProcess process, MemoryStore store) {
+        this.context = context;
         this.process = process;
         this.store = store;
     }
 
     @Override
-    public void listen(Hearer newHearer) {
-        hearer = newHearer;
-        store.wakes().listen(new Distorted(newHearer));
+    public void listen(Hearer newListener) {
+        listener = newListener;
+        store.wakes().listen(new UnreliableListener(newListener));
     }
 
     @Override
     public void stop() {
-        hearer = null;
+        listener = null;
         store.wakes().stop();
     }
 
@@ -50,81 +50,81 @@ final class UnreliableWakes implements Wakes {
 
     @Override
     public boolean hold(int lane) {
-        return !broken && store.wakes().hold(lane);
+        return !disconnected && store.wakes().hold(lane);
     }
 
     @Override
     public OptionalLong letGo(int lane) {
-        return broken ? OptionalLong.empty() : store.wakes().letGo(lane);
+        return disconnected ? OptionalLong.empty() : store.wakes().letGo(lane);
     }
 
     /** Drops the connection, reports the loss and reconnects after the given time. */
-    void breakFor(Duration time) {
-        Hearer to = hearer;
-        if (to != null && !broken) {
-            broken = true;
+    void disconnectFor(Duration time) {
+        Hearer delegate = listener;
+        if (delegate != null && !disconnected) {
+            disconnected = true;
             // a paused process may run this after the reconnect; a real listener reports both in order
             process.execute(() -> {
-                if (broken) {
-                    to.disconnected();
+                if (disconnected) {
+                    delegate.disconnected();
                 }
             });
-            process.schedule(time, this::mend);
+            process.schedule(time, this::reconnect);
         }
     }
 
-    private void mend() {
-        broken = false;
+    private void reconnect() {
+        disconnected = false;
         store.reconnect();
     }
 
-    private final class Distorted implements Hearer {
-        private final Hearer to;
+    private final class UnreliableListener implements Hearer {
+        private final Hearer delegate;
 
-        Distorted(Hearer to) {
-            this.to = to;
+        UnreliableListener(Hearer delegate) {
+            this.delegate = delegate;
         }
 
-        private void tell(Runnable what) {
-            if (broken) {
+        private void deliver(Runnable notification) {
+            if (disconnected) {
                 return;
             }
-            if (world.chance(Fault.REPEATED_WAKES, 0.2)) {
-                process.schedule(world.upTo(Duration.ofMillis(500)), what);
+            if (context.injects(Fault.REPEATED_WAKES, 0.2)) {
+                process.schedule(context.randomDuration(Duration.ofMillis(500)), notification);
             }
-            if (!world.chance(Fault.LOST_WAKES, 0.1)) {
-                what.run();
+            if (!context.injects(Fault.LOST_WAKES, 0.1)) {
+                notification.run();
             }
         }
 
         @Override
         public void appended(int lane) {
-            tell(() -> to.appended(lane));
+            deliver(() -> delegate.appended(lane));
         }
 
         @Override
         public void published() {
-            tell(to::published);
+            deliver(delegate::published);
         }
 
         @Override
         public void released() {
-            tell(to::released);
+            deliver(delegate::released);
         }
 
         @Override
         public void asked() {
-            tell(to::asked);
+            deliver(delegate::asked);
         }
 
         @Override
         public void called(Awaited awaited) {
-            tell(() -> to.called(awaited));
+            deliver(() -> delegate.called(awaited));
         }
 
         @Override
         public void answered(Awaited awaited) {
-            tell(() -> to.answered(awaited));
+            deliver(() -> delegate.answered(awaited));
         }
 
         /**
@@ -133,19 +133,19 @@ final class UnreliableWakes implements Wakes {
          */
         @Override
         public void disconnected() {
-            unnoticed = world.chance(Fault.CRASHES, 0.5);
-            if (!unnoticed) {
-                to.disconnected();
+            disconnectHidden = context.injects(Fault.CRASHES, 0.5);
+            if (!disconnectHidden) {
+                delegate.disconnected();
             }
         }
 
         @Override
         public void connected() {
-            if (unnoticed) {
-                unnoticed = false;
-                process.schedule(world.upTo(Duration.ofSeconds(5)), to::connected);
+            if (disconnectHidden) {
+                disconnectHidden = false;
+                process.schedule(context.randomDuration(Duration.ofSeconds(5)), delegate::connected);
             } else {
-                to.connected();
+                delegate.connected();
             }
         }
     }

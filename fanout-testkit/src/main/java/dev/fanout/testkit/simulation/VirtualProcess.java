@@ -10,7 +10,7 @@ import java.util.concurrent.RejectedExecutionException;
 
 /**
  * A simulated process: a virtual platform that can be paused or killed inside a call, and reports each task to the
- * world.
+ * simulation context.
  *
  * <p>While a call advances time, the rest of the simulation runs nested inside it, so overlapping calls return in
  * reverse order of their start. A killed process finishes the calls on its stack, but they have no external effect.
@@ -18,26 +18,26 @@ import java.util.concurrent.RejectedExecutionException;
 final class VirtualProcess implements Platform {
 
     /** The maximum nesting depth at which calls advance time. */
-    private static final int DEEPEST = 3;
+    private static final int MAX_DEPTH = 3;
 
     private final String name;
     private final VirtualPlatform platform;
-    private final World world;
+    private final SimulationContext context;
     private int stops;
     private int calls;
-    private boolean over;
+    private boolean terminated;
     private boolean killed;
 
-    VirtualProcess(String name, VirtualPlatform platform, World world) {
+    VirtualProcess(String name, VirtualPlatform platform, SimulationContext context) {
         this.name = name;
         this.platform = platform;
-        this.world = world;
+        this.context = context;
     }
 
     /** Kills the process, like SIGKILL. */
     void kill() {
         killed = true;
-        over = true;
+        terminated = true;
         platform.shutdown(Duration.ZERO);
     }
 
@@ -45,8 +45,8 @@ final class VirtualProcess implements Platform {
         return killed;
     }
 
-    boolean isOver() {
-        return over;
+    boolean isTerminated() {
+        return terminated;
     }
 
     /** Pauses the process. Each call needs a matching resume. */
@@ -72,16 +72,16 @@ final class VirtualProcess implements Platform {
 
     /** Advances time inside a call while the process's other threads continue. */
     void takeTime(Duration time) {
-        if (world.depth() < DEEPEST) {
+        if (context.depth() < MAX_DEPTH) {
             calls++;
-            world.pass(time);
+            context.advance(time);
             calls--;
         }
     }
 
     /** Advances time inside a call while the whole process is paused. */
-    void standStill(Duration time) {
-        if (world.depth() < DEEPEST) {
+    void stall(Duration time) {
+        if (context.depth() < MAX_DEPTH) {
             stop();
             takeTime(time);
             resume();
@@ -90,14 +90,14 @@ final class VirtualProcess implements Platform {
 
     @Override
     public long nanoTime() {
-        world.checkProgress(name);
+        context.checkProgress(name);
         return platform.nanoTime();
     }
 
     @Override
     public void execute(Runnable task) {
-        if (over) {
-            throw new RejectedExecutionException(name + " is over");
+        if (terminated) {
+            throw new RejectedExecutionException(name + " has terminated");
         }
         platform.execute(step(task));
     }
@@ -109,14 +109,14 @@ final class VirtualProcess implements Platform {
 
     @Override
     public Timer schedule(Duration delay, Runnable task) {
-        return over ? () -> {} : platform.schedule(delay, step(task));
+        return terminated ? () -> {} : platform.schedule(delay, step(task));
     }
 
     private Runnable step(Runnable task) {
         return () -> {
-            if (!over) {
+            if (!terminated) {
                 task.run();
-                world.stepped(name);
+                context.taskFinished(name);
             }
         };
     }
@@ -133,7 +133,7 @@ final class VirtualProcess implements Platform {
 
     @Override
     public boolean shutdown(Duration timeout) {
-        over = true;
+        terminated = true;
         return platform.shutdown(timeout);
     }
 

@@ -23,15 +23,15 @@ final class Timeline {
         }
     }
 
-    private static final Comparator<Task> AS_ADDED = Comparator.comparingLong(Task::no);
+    private static final Comparator<Task> INSERTION_ORDER = Comparator.comparingLong(Task::no);
 
-    private final Random choices;
+    private final Random random;
     private final NavigableSet<Task> tasks = new TreeSet<>();
     private long now;
     private long count;
 
-    Timeline(Random choices) {
-        this.choices = choices;
+    Timeline(Random random) {
+        this.random = random;
     }
 
     long now() {
@@ -44,7 +44,7 @@ final class Timeline {
         return () -> tasks.remove(task);
     }
 
-    void forget(VirtualPlatform process) {
+    void removeTasks(VirtualPlatform process) {
         tasks.removeIf(task -> task.process() == process);
     }
 
@@ -78,7 +78,7 @@ final class Timeline {
                 due.add(task);
             }
         }
-        due.sort(AS_ADDED);
-        return due.isEmpty() ? null : due.get(choices.nextInt(due.size()));
+        due.sort(INSERTION_ORDER);
+        return due.isEmpty() ? null : due.get(random.nextInt(due.size()));
     }
 }

@@ -142,7 +142,7 @@ public final class VirtualPlatform implements Platform {
     @Override
     public boolean shutdown(Duration timeout) {
         shutDown = true;
-        timeline.forget(this);
+        timeline.removeTasks(this);
         return true;
     }
 }

@@ -17,7 +17,7 @@ import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.simulation.PublishedLog.Entry;
+import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import dev.fanout.testkit.spi.ForwardingStore;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,20 +35,20 @@ import org.jspecify.annotations.Nullable;
  * Wraps a node's store and immediately reports each committed write to the model. Runs below the fault injection, so it
  * also sees commits whose responses the engine never receives.
  */
-final class Witness extends ForwardingStore<MemoryTransaction> {
+final class RecordingStore extends ForwardingStore<MemoryTransaction> {
 
     private final Store<MemoryTransaction> store;
     private final Model model;
     private final LongSupplier now;
-    private final Map<String, Driver> drivers = new HashMap<>();
+    private final Map<String, Ownership> ownerships = new HashMap<>();
     private final Map<MemoryTransaction, List<Entry>> staged = new HashMap<>();
     private Layout layout = new Layout(List.of(), List.of());
-    private long lookedAt;
+    private long leasesReadAt;
 
     /** The lease and attachment under which this node processes a partition. */
-    record Driver(Lease lease, @Nullable Attached attached) {}
+    record Ownership(Lease lease, @Nullable AttachmentModel attachmentModel) {}
 
-    Witness(Store<MemoryTransaction> store, Model model, LongSupplier now) {
+    RecordingStore(Store<MemoryTransaction> store, Model model, LongSupplier now) {
         super(store);
         this.store = store;
         this.model = model;
@@ -57,11 +57,13 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
 
     /** Returns the lease and attachment under which this node calls a projection. */
     @Nullable
-    Driver driver(String child, int generation, int partition) {
-        Driver serving = drivers.get(Owners.resource(child, partition));
-        Attached attached = serving == null ? null : serving.attached();
-        boolean isIt = attached != null && attached.attachment.generation() == generation;
-        return isIt ? serving : drivers.get(Owners.resource(Layout.Attachment.copyOf(child, generation), partition));
+    Ownership ownership(String child, int generation, int partition) {
+        Ownership serving = ownerships.get(LeaseModel.resource(child, partition));
+        AttachmentModel attachmentModel = serving == null ? null : serving.attachmentModel();
+        boolean isServing = attachmentModel != null && attachmentModel.attachment.generation() == generation;
+        return isServing
+                ? serving
+                : ownerships.get(LeaseModel.resource(Layout.Attachment.copyOf(child, generation), partition));
     }
 
     /** Notifies the model that attachments may have changed. */
@@ -69,10 +71,10 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         model.changed(store, store.leases().survey().layout());
     }
 
-    void emptied(String child) {
-        Attached attached = model.current(child);
-        if (attached != null) {
-            attached.empty();
+    void storeReset(String child) {
+        AttachmentModel attachmentModel = model.current(child);
+        if (attachmentModel != null) {
+            attachmentModel.markReset();
         }
     }
 
@@ -95,50 +97,50 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
 
     @Override
     public Outbox outbox() {
-        return new WatchedOutbox(store.outbox());
+        return new RecordingOutbox(store.outbox());
     }
 
     @Override
     public Cursors<MemoryTransaction> cursors() {
-        return new WatchedCursors(store.cursors());
+        return new RecordingCursors(store.cursors());
     }
 
     @Override
     public Attachments attachments() {
-        return new WatchedAttachments(store.attachments());
+        return new RecordingAttachments(store.attachments());
     }
 
     @Override
     public Parked parked() {
-        return new WatchedParked(store.parked(), model);
+        return new RecordingParked(store.parked(), model);
     }
 
     @Override
     public Retention retention() {
-        return new WatchedRetention(store.retention());
+        return new RecordingRetention(store.retention());
     }
 
     @Override
     public Leases leases() {
-        return new WatchedLeases(store.leases());
+        return new RecordingLeases(store.leases());
     }
 
-    private final class WatchedOutbox implements Outbox {
+    private final class RecordingOutbox implements Outbox {
         private final Outbox outbox;
 
-        WatchedOutbox(Outbox outbox) {
+        RecordingOutbox(Outbox outbox) {
             this.outbox = outbox;
         }
 
         @Override
         public Publication publish(Outbox.Request request) {
-            Publication look = outbox.publish(request);
+            Publication publication = outbox.publish(request);
             Collection<StreamPartition> partitions =
-                    look.placed().stream().map(Placed::at).distinct().toList();
+                    publication.placed().stream().map(Placed::at).distinct().toList();
             if (!partitions.isEmpty()) {
                 model.published(request.lease(), partitions, store.log());
             }
-            return look;
+            return publication;
         }
 
         @Override
@@ -149,7 +151,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         @Override
         public void keep(Lease lease, int lane, Frontier frontier, Map<StreamPartition, Long> tails) {
             outbox.keep(lease, lane, frontier, tails);
-            model.owners.wrote(lease);
+            model.leaseModel.wrote(lease);
         }
 
         @Override
@@ -158,10 +160,10 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         }
     }
 
-    private final class WatchedCursors implements Cursors<MemoryTransaction> {
+    private final class RecordingCursors implements Cursors<MemoryTransaction> {
         private final Cursors<MemoryTransaction> cursors;
 
-        WatchedCursors(Cursors<MemoryTransaction> cursors) {
+        RecordingCursors(Cursors<MemoryTransaction> cursors) {
             this.cursors = cursors;
         }
 
@@ -183,7 +185,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         @Override
         public void delivered(Layout.Attachment attachment, Map<Long, Long> versions) {
             cursors.delivered(attachment, versions);
-            model.noted(attachment, versions);
+            model.reportedLate(attachment, versions);
         }
 
         @Override
@@ -191,7 +193,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
             try {
                 cursors.advance(advance);
             } catch (FanoutException refused) {
-                model.refused(advance);
+                model.checkpointRejected(advance);
                 throw refused;
             }
             model.advanced(advance, store);
@@ -199,20 +201,20 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
 
         @Override
         public boolean advance(String child, Delivery<MemoryTransaction> delivery) throws Exception {
-            Written written = new Written();
+            DeliveryCapture deliveryCapture = new DeliveryCapture();
             try {
                 boolean committed = cursors.advance(child, tx -> {
-                    written.tx = tx;
-                    written.step = delivery.in(tx);
-                    return written.step;
+                    deliveryCapture.tx = tx;
+                    deliveryCapture.step = delivery.in(tx);
+                    return deliveryCapture.step;
                 });
-                if (committed && written.step != null && written.tx != null) {
-                    model.committed(written.step, staged(written.tx));
-                    model.advanced(written.step, store);
+                if (committed && deliveryCapture.step != null && deliveryCapture.tx != null) {
+                    model.committed(deliveryCapture.step, staged(deliveryCapture.tx));
+                    model.advanced(deliveryCapture.step, store);
                 }
                 return committed;
             } finally {
-                staged.remove(written.tx);
+                staged.remove(deliveryCapture.tx);
             }
         }
 
@@ -222,22 +224,22 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         }
     }
 
-    private static final class Written {
+    private static final class DeliveryCapture {
         @Nullable
         MemoryTransaction tx;
 
         Cursors.@Nullable Advance step;
     }
 
-    private final class WatchedAttachments implements Attachments {
+    private final class RecordingAttachments implements Attachments {
         private final Attachments attachments;
 
-        WatchedAttachments(Attachments attachments) {
+        RecordingAttachments(Attachments attachments) {
             this.attachments = attachments;
         }
 
         private <R> R changed(R result) {
-            Witness.this.changed();
+            RecordingStore.this.changed();
             return result;
         }
 
@@ -289,10 +291,10 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         }
     }
 
-    private final class WatchedRetention implements Retention {
+    private final class RecordingRetention implements Retention {
         private final Retention retention;
 
-        WatchedRetention(Retention retention) {
+        RecordingRetention(Retention retention) {
             this.retention = retention;
         }
 
@@ -305,7 +307,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         public Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
             Batch batch = retention.remove(lease, partition, from, before, limit);
             if (batch.records() > 0) {
-                model.owners.wrote(lease);
+                model.leaseModel.wrote(lease);
                 long first = store.log()
                         .read(partition, 0, 1, Long.MAX_VALUE, Duration.ZERO)
                         .records()
@@ -317,17 +319,17 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         }
     }
 
-    private final class WatchedLeases implements Leases {
+    private final class RecordingLeases implements Leases {
         private final Leases leases;
 
-        WatchedLeases(Leases leases) {
+        RecordingLeases(Leases leases) {
             this.leases = leases;
         }
 
         @Override
         public long join(String name, Duration leaseLength, Set<String> children) {
             long node = leases.join(name, leaseLength, children);
-            model.owners.joined(node, leaseLength, now.getAsLong());
+            model.leaseModel.joined(node, leaseLength, now.getAsLong());
             return node;
         }
 
@@ -335,7 +337,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         public boolean beat(long node) {
             boolean known = leases.beat(node);
             if (known) {
-                model.owners.beat(node, now.getAsLong());
+                model.leaseModel.heartbeat(node, now.getAsLong());
             }
             return known;
         }
@@ -347,7 +349,7 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
 
         @Override
         public Survey survey() {
-            lookedAt = now.getAsLong();
+            leasesReadAt = now.getAsLong();
             Survey survey = leases.survey();
             layout = survey.layout();
             return survey;
@@ -357,8 +359,8 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         public Optional<Lease> take(String resource, long seen, long node) {
             Optional<Lease> taken = leases.take(resource, seen, node);
             taken.ifPresent(lease -> {
-                model.owners.taken(lease, lookedAt);
-                drivers.put(resource, new Driver(lease, attachmentOf(resource)));
+                model.leaseModel.taken(lease, leasesReadAt);
+                ownerships.put(resource, new Ownership(lease, attachmentOf(resource)));
             });
             return taken;
         }
@@ -366,19 +368,19 @@ final class Witness extends ForwardingStore<MemoryTransaction> {
         @Override
         public void release(Lease lease) {
             leases.release(lease);
-            model.owners.released(lease);
+            model.leaseModel.released(lease);
         }
 
         @Override
         public void remove(long node) {
             leases.remove(node);
-            model.owners.gone(node);
+            model.leaseModel.nodeRemoved(node);
         }
     }
 
     /** Returns the attachment that this node last saw for a resource, for which it takes the lease. */
     @Nullable
-    private Attached attachmentOf(String resource) {
+    private AttachmentModel attachmentOf(String resource) {
         String[] parts = resource.split("/", -1);
         return !parts[0].equals("child")
                 ? null

@@ -8,21 +8,21 @@ import java.time.ZoneOffset;
 import java.util.function.LongSupplier;
 
 /** The database clock: virtual time plus an adjustable offset. */
-final class Clock extends java.time.Clock {
+final class DatabaseClock extends java.time.Clock {
 
-    private static final Instant BEGINNING = Instant.parse("2026-01-01T00:00:00Z");
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     private final LongSupplier nanos;
     private Duration offset = Duration.ZERO;
-    private Instant latest = BEGINNING;
+    private Instant latest = START;
 
-    Clock(LongSupplier nanos) {
+    DatabaseClock(LongSupplier nanos) {
         this.nanos = nanos;
     }
 
     @Override
     public Instant instant() {
-        Instant now = BEGINNING.plusNanos(nanos.getAsLong()).plus(offset);
+        Instant now = START.plusNanos(nanos.getAsLong()).plus(offset);
         latest = now.isAfter(latest) ? now : latest;
         return now;
     }
@@ -39,7 +39,7 @@ final class Clock extends java.time.Clock {
     }
 
     /** Advances the clock to the latest time ever read, if it is behind. */
-    void mend() {
+    void catchUp() {
         Instant now = instant();
         if (now.isBefore(latest)) {
             step(Duration.between(now, latest));
@@ -52,7 +52,7 @@ final class Clock extends java.time.Clock {
     }
 
     @Override
-    public Clock withZone(ZoneId zone) {
+    public DatabaseClock withZone(ZoneId zone) {
         return this;
     }
 }

@@ -21,11 +21,11 @@ import java.util.stream.Stream;
  * Maintains totals for groups that entities move between. Uses the rollup's real {@link Changes} logic, with in-memory
  * rows in place of its tables.
  */
-final class Totals {
+final class RollupModel {
 
     private static final List<String> GROUPS = List.of("red", "green", "blue");
 
-    private Totals() {}
+    private RollupModel() {}
 
     private static Contribution contribution(Event event) {
         long payload = Long.parseLong(event.payload().json());
@@ -37,23 +37,23 @@ final class Totals {
     }
 
     static void apply(MemoryTransaction tx, List<Event> slab) {
-        SortedMap<EntityRef, Share> newest = Changes.newest(slab, Totals::contribution);
-        Map<EntityRef, Share> held = new HashMap<>();
-        newest.keySet().forEach(entity -> read(tx.get(share(entity))).ifPresent(share -> held.put(entity, share)));
-        Changes changes = Changes.between(newest, held);
-        changes.shares().forEach((entity, share) -> tx.put(share(entity), written(share)));
+        SortedMap<EntityRef, Share> newest = Changes.newest(slab, RollupModel::contribution);
+        Map<EntityRef, Share> stored = new HashMap<>();
+        newest.keySet().forEach(entity -> decode(tx.get(share(entity))).ifPresent(share -> stored.put(entity, share)));
+        Changes changes = Changes.between(newest, stored);
+        changes.shares().forEach((entity, share) -> tx.put(share(entity), encode(share)));
         changes.differences().forEach((group, more) -> {
             add(tx, count(group.tenant(), group.name()), more.entities());
             add(tx, total(group.tenant(), group.name()), more.amount().longValueExact());
         });
     }
 
-    private static String written(Share share) {
+    private static String encode(Share share) {
         Member member = share.member();
         return share.version() + (member == null ? "" : " " + member.group() + " " + member.amount());
     }
 
-    private static Optional<Share> read(Optional<String> row) {
+    private static Optional<Share> decode(Optional<String> row) {
         return row.filter(text -> !text.isEmpty())
                 .map(text -> text.split(" ", -1))
                 .map(parts -> new Share(
@@ -65,7 +65,7 @@ final class Totals {
         tx.put(row, Long.toString(number(tx.get(row)) + difference));
     }
 
-    static void empty(MemoryTransaction tx, Collection<EntityRef> entities) {
+    static void clear(MemoryTransaction tx, Collection<EntityRef> entities) {
         for (EntityRef entity : entities) {
             tx.put(share(entity), "");
             rows(entity.tenant()).forEach(row -> tx.put(row, ""));
@@ -73,27 +73,27 @@ final class Totals {
     }
 
     /** Compares the totals with a recomputation from all applied events. */
-    static void check(World world) {
-        Effects effects = world.model().effects();
-        Map<String, Long> anew = new HashMap<>();
+    static void check(SimulationContext context) {
+        TransactionalEffects effects = context.model().effects();
+        Map<String, Long> recomputed = new HashMap<>();
         effects.entities(Child.TOTALS).forEach(entity -> {
             List<Long> versions = effects.versions(Child.TOTALS, entity);
-            rows(entity.tenant()).forEach(row -> anew.putIfAbsent(row, 0L));
-            Contribution last = world.database().history(entity).stream()
+            rows(entity.tenant()).forEach(row -> recomputed.putIfAbsent(row, 0L));
+            Contribution last = context.database().history(entity).stream()
                     .filter(event -> versions.contains(event.version()))
                     .map(event -> event.deleted() ? Contribution.nothing() : contribution(event))
-                    .filter(said -> !(said instanceof Contribution.Unchanged))
+                    .filter(contribution -> !(contribution instanceof Contribution.Unchanged))
                     .reduce(Contribution.nothing(), (older, newer) -> newer);
             if (last instanceof Member member) {
-                anew.merge(count(entity.tenant(), member.group()), 1L, Long::sum);
-                anew.merge(
+                recomputed.merge(count(entity.tenant(), member.group()), 1L, Long::sum);
+                recomputed.merge(
                         total(entity.tenant(), member.group()), member.amount().longValueExact(), Long::sum);
             }
         });
-        anew.forEach((row, sum) -> {
-            long kept = number(world.database().row(row));
-            if (kept != sum) {
-                world.broken(Invariant.TOTALS, row + " is " + kept + ", and should be " + sum);
+        recomputed.forEach((row, sum) -> {
+            long actual = number(context.database().row(row));
+            if (actual != sum) {
+                context.violated(Invariant.TOTALS, row + " is " + actual + ", expected " + sum);
             }
         });
     }

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Optional;
 
 /** Records discard requests, so that the model knows which events may be discarded. */
-final class WatchedParked implements Parked {
+final class RecordingParked implements Parked {
     private final Parked parked;
     private final Model model;
 
-    WatchedParked(Parked parked, Model model) {
+    RecordingParked(Parked parked, Model model) {
         this.parked = parked;
         this.model = model;
     }
@@ -38,12 +38,12 @@ final class WatchedParked implements Parked {
 
     @Override
     public long request(Layout.Attachment attachment, Optional<EntityRef> entity, Wish wish) {
-        long concerned = parked.request(attachment, entity, wish);
-        Attached of = model.attachment(attachment.no());
-        if (wish == Wish.DISCARD && of != null) {
-            of.mayDiscard(entity);
+        long affected = parked.request(attachment, entity, wish);
+        AttachmentModel attached = model.attachment(attachment.no());
+        if (wish == Wish.DISCARD && attached != null) {
+            attached.allowDiscard(entity);
         }
-        return concerned;
+        return affected;
     }
 
     @Override

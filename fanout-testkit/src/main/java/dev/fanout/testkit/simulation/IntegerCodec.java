@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A codec for integers, the only payloads and states in a simulation. Avoids building a JSON mapper for each of the
  * many engines.
  */
-final class Numbers implements Codec {
+final class IntegerCodec implements Codec {
 
     @Override
     public String encode(@Nullable Object value) {

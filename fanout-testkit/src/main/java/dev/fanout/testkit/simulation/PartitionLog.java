@@ -15,10 +15,10 @@ import java.util.Set;
 import java.util.UUID;
 
 /** The model of a partition: every record ever published, including those since deleted. */
-final class PublishedLog {
+final class PartitionLog {
 
     private final StreamPartition at;
-    private final Verdict verdict;
+    private final ViolationReporter violations;
     private final List<Entry> entries = new ArrayList<>();
     private final Map<EntityRef, List<Entry>> byEntity = new HashMap<>();
     private final Map<UUID, List<Entry>> byId = new HashMap<>();
@@ -27,7 +27,14 @@ final class PublishedLog {
 
     /** A record. {@code nth} is its index among its entity's records in this partition. */
     record Entry(
-            long position, Instant at, long entityNo, int nth, UUID id, EntityRef entity, long version, String type) {
+            long position,
+            Instant at,
+            long entityNo,
+            int indexInEntity,
+            UUID id,
+            EntityRef entity,
+            long version,
+            String type) {
 
         @Override
         public String toString() {
@@ -35,44 +42,44 @@ final class PublishedLog {
         }
     }
 
-    PublishedLog(StreamPartition at, Verdict verdict) {
+    PartitionLog(StreamPartition at, ViolationReporter violations) {
         this.at = at;
-        this.verdict = verdict;
+        this.violations = violations;
     }
 
     /** Checks and adds the next record. */
     Entry add(LogRecord record) {
         if (record.position() != head()) {
-            verdict.broken(
-                    Invariant.DENSE_LOG, at + ": the record behind " + (head() - 1) + " is at " + record.position());
+            violations.violated(
+                    Invariant.DENSE_LOG, at + ": the record after " + (head() - 1) + " is at " + record.position());
         }
         if (head() > 0 && record.committedAt().isBefore(get(head() - 1).at())) {
-            verdict.broken(Invariant.DENSE_LOG, at + ": the time falls at " + record.position());
+            violations.violated(Invariant.DENSE_LOG, at + ": the timestamp decreases at " + record.position());
         }
-        List<Entry> of = byEntity.computeIfAbsent(record.event().entity(), e -> new ArrayList<>());
+        List<Entry> ofEntity = byEntity.computeIfAbsent(record.event().entity(), e -> new ArrayList<>());
         Entry entry = new Entry(
                 head(),
                 record.committedAt(),
                 record.entityNo(),
-                of.size(),
+                ofEntity.size(),
                 record.event().id(),
                 record.event().entity(),
                 record.event().version(),
                 record.event().type());
         entries.add(entry);
-        of.add(entry);
+        ofEntity.add(entry);
         byId.computeIfAbsent(entry.id(), id -> new ArrayList<>(1)).add(entry);
         return entry;
     }
 
     /** Removes and returns the records from a position onward, as a crash does. */
     List<Entry> truncate(long head) {
-        List<Entry> gone = new ArrayList<>(entries.subList((int) head, entries.size()));
+        List<Entry> truncated = new ArrayList<>(entries.subList((int) head, entries.size()));
         entries.subList((int) head, entries.size()).clear();
-        gone.forEach(entry ->
+        truncated.forEach(entry ->
                 byEntity.getOrDefault(entry.entity(), new ArrayList<>()).remove(entry));
-        gone.forEach(entry -> copiesOf(entry.id()).remove(entry));
-        return gone;
+        truncated.forEach(entry -> occurrencesOf(entry.id()).remove(entry));
+        return truncated;
     }
 
     /** Marks all records other than the given positions as deleted. */
@@ -95,8 +102,8 @@ final class PublishedLog {
     /** Counts the records that match a queue instance. */
     long count(InstanceSpec instance) {
         return byEntity.entrySet().stream()
-                .filter(of -> of.getKey().tenant().equals(instance.tenant()))
-                .flatMap(of -> of.getValue().stream())
+                .filter(ofEntity -> ofEntity.getKey().tenant().equals(instance.tenant()))
+                .flatMap(ofEntity -> ofEntity.getValue().stream())
                 .filter(entry -> instance.filter().passesType(entry.type()))
                 .count();
     }
@@ -109,7 +116,7 @@ final class PublishedLog {
     /**
      * Returns the position of the first retained record published after {@code moment}, or the head if there is none.
      */
-    long due(Instant moment) {
+    long firstAfter(Instant moment) {
         long at = first;
         while (at < head() && (isRemoved(at) || !get(at).at().isAfter(moment))) {
             at++;
@@ -131,12 +138,12 @@ final class PublishedLog {
     }
 
     /** Returns an entity's records, oldest first. */
-    List<Entry> of(EntityRef entity) {
+    List<Entry> entriesOf(EntityRef entity) {
         return byEntity.getOrDefault(entity, List.of());
     }
 
     /** Returns an event's records, oldest first. A stream child may forward an event more than once. */
-    List<Entry> copiesOf(UUID id) {
+    List<Entry> occurrencesOf(UUID id) {
         return byId.getOrDefault(id, List.of());
     }
 
@@ -145,7 +152,8 @@ final class PublishedLog {
      * again.
      */
     boolean isRepeat(Entry entry) {
-        List<Entry> of = of(entry.entity());
-        return of.subList(0, entry.nth()).stream().anyMatch(before -> before.version() >= entry.version());
+        List<Entry> ofEntity = entriesOf(entry.entity());
+        return ofEntity.subList(0, entry.indexInEntity()).stream()
+                .anyMatch(before -> before.version() >= entry.version());
     }
 }

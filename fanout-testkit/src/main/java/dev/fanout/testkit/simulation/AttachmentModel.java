@@ -6,7 +6,7 @@ import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Layout;
-import dev.fanout.testkit.simulation.PublishedLog.Entry;
+import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -22,53 +22,53 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** The model of a child's attachment: its start position, its cursors and the outcome of each event. */
-final class Attached {
+final class AttachmentModel {
 
     final Child child;
 
     /** The rebuild that created this attachment, if any. */
-    final Optional<Layout.Rebuilding> filling;
+    final Optional<Layout.Rebuilding> rebuild;
 
     /** The attachment that this one replaced in a rebuild. */
-    private @Nullable Attached before;
+    private @Nullable AttachmentModel predecessor;
 
     /** Changes when the child is paused, or when this attachment takes the name of the one it replaces. */
     Layout.Attachment attachment;
 
-    private final Map<Integer, Place> places = new TreeMap<>();
-    private final Map<Long, Story> stories = new HashMap<>();
-    private final List<Done> done = new ArrayList<>();
-    private boolean over;
-    private boolean calledOff;
-    private boolean emptied;
+    private final Map<Integer, PartitionModel> partitions = new TreeMap<>();
+    private final Map<Long, EntityModel> entities = new HashMap<>();
+    private final List<CommittedEffect> effects = new ArrayList<>();
+    private boolean ended;
+    private boolean cancelled;
+    private boolean reset;
     private long disturbances;
 
     /** The start position and cursor in a partition. */
-    static final class Place {
-        final PublishedLog log;
+    static final class PartitionModel {
+        final PartitionLog log;
 
         /**
          * The same partition of the root stream, where the events that a rebuild reads from the history were published.
          */
-        final PublishedLog history;
+        final PartitionLog history;
 
-        final long anchor;
+        final long startPosition;
         Cursor cursor;
 
         /**
          * Whether the owner may still cache checkpoints that a crash undid. It cannot checkpoint until it detects this.
          */
-        boolean deceived;
+        boolean mayBeStale;
 
-        Place(PublishedLog log, PublishedLog history, Cursor cursor) {
+        PartitionModel(PartitionLog log, PartitionLog history, Cursor cursor) {
             this.log = log;
             this.history = history;
-            this.anchor = cursor.position();
+            this.startPosition = cursor.position();
             this.cursor = cursor;
         }
 
         /** Returns the log that contains a record. */
-        PublishedLog logOf(Entry entry) {
+        PartitionLog logOf(Entry entry) {
             return entry.position() < log.head() && log.get(entry.position()).equals(entry) ? log : history;
         }
 
@@ -76,7 +76,7 @@ final class Attached {
         Entry parked(@Nullable EntityRef entity, long version, long position) {
             return position < log.head()
                     ? log.get(position)
-                    : history.of(Objects.requireNonNull(entity)).stream()
+                    : history.entriesOf(Objects.requireNonNull(entity)).stream()
                             .filter(entry -> entry.version() == version)
                             .findFirst()
                             .orElseThrow();
@@ -84,10 +84,10 @@ final class Attached {
     }
 
     /** An event whose effect (forwarding or a database write) was committed with a checkpoint. */
-    record Done(int partition, long step, Entry entry, OptionalInt passedTo) {}
+    record CommittedEffect(int partition, long step, Entry entry, OptionalInt forwardedTo) {}
 
     /** The outcomes of an entity's events by version, each with the disturbance count or the position. */
-    static final class Story {
+    static final class EntityModel {
         int partition;
 
         @Nullable
@@ -99,7 +99,7 @@ final class Attached {
          * The version recorded by an owner that learned late that the attachment had ended. The successor may or may
          * not have seen it.
          */
-        long noted;
+        long reportedLate;
 
         final NavigableMap<Long, Long> acknowledged = new TreeMap<>();
         final NavigableMap<Long, Long> parked = new TreeMap<>();
@@ -108,96 +108,96 @@ final class Attached {
         long discardUpTo;
 
         /** The highest version ever acknowledged, even if a crash undid the acknowledgement. */
-        long reached;
+        long highestAcknowledged;
 
         boolean wasParked;
     }
 
-    Attached(Layout.Attachment attachment, Optional<Layout.Rebuilding> filling) {
+    AttachmentModel(Layout.Attachment attachment, Optional<Layout.Rebuilding> rebuild) {
         this.attachment = attachment;
         this.child = Child.named(attachment.declared());
-        this.filling = filling;
+        this.rebuild = rebuild;
     }
 
-    void begin(int partition, Place place) {
-        places.put(partition, place);
+    void addPartition(int partition, PartitionModel partitionModel) {
+        partitions.put(partition, partitionModel);
     }
 
-    Place place(int partition) {
-        return Objects.requireNonNull(places.get(partition));
+    PartitionModel partition(int partition) {
+        return Objects.requireNonNull(partitions.get(partition));
     }
 
-    Map<Integer, Place> places() {
-        return places;
+    Map<Integer, PartitionModel> partitions() {
+        return partitions;
     }
 
-    Story story(long entityNo) {
-        return stories.computeIfAbsent(entityNo, no -> new Story());
+    EntityModel entityModel(long entityNo) {
+        return entities.computeIfAbsent(entityNo, no -> new EntityModel());
     }
 
-    Map<Long, Story> stories() {
-        return stories;
+    Map<Long, EntityModel> entities() {
+        return entities;
     }
 
-    boolean isOver() {
-        return over;
+    boolean isEnded() {
+        return ended;
     }
 
     void end() {
-        over = true;
+        ended = true;
     }
 
     /** Reactivates the attachment after a crash undid its end. */
-    void revive() {
-        over = false;
+    void reactivate() {
+        ended = false;
     }
 
     /** Marks the rebuild as cancelled. The store may lack any event before the start position. */
-    void callOff() {
-        calledOff = true;
+    void cancel() {
+        cancelled = true;
     }
 
-    boolean isCalledOff() {
-        return calledOff;
+    boolean isCancelled() {
+        return cancelled;
     }
 
     /** Records that a node reported resetting the store, possibly too late. */
-    void empty() {
-        emptied = true;
+    void markReset() {
+        reset = true;
     }
 
-    boolean isEmptied() {
-        return emptied;
+    boolean wasReset() {
+        return reset;
     }
 
     /** Returns whether the rebuild repeats all side effects. */
-    boolean isToldAnew() {
-        return filling.filter(Layout.Rebuilding::effects).isPresent();
+    boolean repeatsSideEffects() {
+        return rebuild.filter(Layout.Rebuilding::effects).isPresent();
     }
 
     /** Returns whether the attachment was created for a backfill from the history. */
-    boolean isFilled() {
-        return filling.isPresent();
+    boolean isBackfilled() {
+        return rebuild.isPresent();
     }
 
-    void done(Done what) {
-        done.add(what);
+    void addEffect(CommittedEffect effect) {
+        effects.add(effect);
     }
 
     /** Undoes the effects of a partition's checkpoints after {@code step}, latest first. */
-    List<Done> undo(int partition, long step) {
-        List<Done> undone = new ArrayList<>(done.stream()
-                .filter(one -> one.partition() == partition && one.step() > step)
+    List<CommittedEffect> undo(int partition, long step) {
+        List<CommittedEffect> undone = new ArrayList<>(effects.stream()
+                .filter(committed -> committed.partition() == partition && committed.step() > step)
                 .toList());
-        done.removeAll(undone);
+        effects.removeAll(undone);
         Collections.reverse(undone);
         return undone;
     }
 
     void failed(Entry entry) {
-        Story story = story(entry.entityNo());
-        story.failed.add(entry.version());
-        story.entity = entry.entity();
+        EntityModel entityModel = entityModel(entry.entityNo());
+        entityModel.failed.add(entry.version());
+        entityModel.entity = entry.entity();
         disturbed();
     }
 
@@ -212,65 +212,70 @@ final class Attached {
 
     /** Returns whether every cursor is at the head of its partition. */
     boolean isCaughtUp() {
-        return places.values().stream().allMatch(place -> place.cursor.position() == place.log.head());
+        return partitions.values().stream()
+                .allMatch(partitionModel -> partitionModel.cursor.position() == partitionModel.log.head());
     }
 
     /** Returns whether a record needs no further delivery. A parked record is not settled. */
-    boolean isSettled(PublishedLog log, Entry entry) {
-        Story story = story(entry.entityNo());
-        return !child.wants(entry.type())
-                || story.acknowledged.containsKey(entry.version())
-                || story.discarded.contains(entry.version())
-                || (child.latestOnly() && story.gate >= entry.version())
-                || (story.gate >= entry.version() && log.isRepeat(entry));
+    boolean isSettled(PartitionLog log, Entry entry) {
+        EntityModel entityModel = entityModel(entry.entityNo());
+        return !child.accepts(entry.type())
+                || entityModel.acknowledged.containsKey(entry.version())
+                || entityModel.discarded.contains(entry.version())
+                || (child.latestOnly() && entityModel.gate >= entry.version())
+                || (entityModel.gate >= entry.version() && log.isRepeat(entry));
     }
 
-    void succeed(@Nullable Attached other) {
-        before = isFilled() && !isToldAnew() ? other : null;
+    void setPredecessor(@Nullable AttachmentModel other) {
+        predecessor = isBackfilled() && !repeatsSideEffects() ? other : null;
     }
 
     /** Returns whether the child received an event before its store was rebuilt. */
-    boolean hadBefore(Entry entry) {
-        Attached known = before;
-        return known != null && (known.story(entry.entityNo()).gate >= entry.version() || known.hadBefore(entry));
+    boolean receivedBeforeRebuild(Entry entry) {
+        AttachmentModel previous = predecessor;
+        return previous != null
+                && (previous.entityModel(entry.entityNo()).gate >= entry.version()
+                        || previous.receivedBeforeRebuild(entry));
     }
 
     /** Returns whether the child may know of a delivery made before the rebuild. */
-    boolean mayHaveHadBefore(Entry entry) {
-        Attached known = before;
-        return known != null
-                && (known.story(entry.entityNo()).noted >= entry.version() || known.mayHaveHadBefore(entry));
+    boolean mayHaveReceivedBeforeRebuild(Entry entry) {
+        AttachmentModel previous = predecessor;
+        return previous != null
+                && (previous.entityModel(entry.entityNo()).reportedLate >= entry.version()
+                        || previous.mayHaveReceivedBeforeRebuild(entry));
     }
 
     boolean isParked(Entry entry) {
-        return story(entry.entityNo()).parked.containsKey(entry.version());
+        return entityModel(entry.entityNo()).parked.containsKey(entry.version());
     }
 
     /** Records a request to discard the currently parked events of an entity, or of all entities. */
-    void mayDiscard(Optional<EntityRef> entity) {
-        for (Story story : stories.values()) {
-            if (!story.parked.isEmpty() && (entity.isEmpty() || entity.equals(Optional.ofNullable(story.entity)))) {
-                story.discardUpTo = story.parked.lastKey();
+    void allowDiscard(Optional<EntityRef> entity) {
+        for (EntityModel entityModel : entities.values()) {
+            if (!entityModel.parked.isEmpty()
+                    && (entity.isEmpty() || entity.equals(Optional.ofNullable(entityModel.entity)))) {
+                entityModel.discardUpTo = entityModel.parked.lastKey();
             }
         }
     }
 
     /** Returns the increase in the counts at a checkpoint. */
-    static Counts added(Advance step) {
+    static Counts addedCounts(Advance step) {
         return step.to().counts().minus(step.from().counts());
     }
 
     /** Counts a partition's parked events that are behind the cursor. */
-    long parkedBehind(int partition, long position) {
-        long behind = 0;
-        for (Story story : stories.values()) {
-            if (story.partition == partition && !story.parked.isEmpty()) {
-                behind += story.parked.values().stream()
+    long parkedBefore(int partition, long position) {
+        long count = 0;
+        for (EntityModel entityModel : entities.values()) {
+            if (entityModel.partition == partition && !entityModel.parked.isEmpty()) {
+                count += entityModel.parked.values().stream()
                         .filter(at -> at < position)
                         .count();
             }
         }
-        return behind;
+        return count;
     }
 
     @Override

@@ -17,45 +17,45 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The shared state of a run: time, randomness, the database, the model and any invariant violation. */
-final class World implements Verdict {
+final class SimulationContext implements ViolationReporter {
 
-    private static final long ENDLESS = 1_000_000;
-    private static final long IN_VAIN = 10_000;
+    private static final long MAX_CLOCK_READS = 1_000_000;
+    private static final long MAX_CALLS_WHILE_DOWN = 10_000;
     private static final List<String> TENANTS = List.of(EntityRef.DEFAULT_TENANT, "acme");
 
     private final Options options;
     private final VirtualPlatform root;
-    private final long beginning;
+    private final long startNanos;
     private final Random random;
-    private final Clock clock;
+    private final DatabaseClock clock;
     private final MemoryDatabase database;
     private final Trace trace = new Trace();
     private final Model model;
-    private final LineRules lines;
-    private final Derived derived = new Derived();
-    private final Map<Fault, Integer> tally = new EnumMap<>(Fault.class);
+    private final QueueChecker queueChecker;
+    private final ExternalStores externalStores = new ExternalStores();
+    private final Map<Fault, Integer> faultCounts = new EnumMap<>(Fault.class);
     private final Map<String, Long> downUntil = new HashMap<>();
-    private boolean faulty = true;
-    private boolean up = true;
+    private boolean injectingFaults = true;
+    private boolean databaseUp = true;
     private int depth;
     private long steps;
-    private long asked;
-    private long askedAt;
-    private long called;
-    private long calledAt;
+    private long clockReads;
+    private long clockReadAt;
+    private long callsWhileDown;
+    private long calledWhileDownAt;
 
     @Nullable
-    private BrokenInvariantError broken;
+    private BrokenInvariantError violation;
 
-    World(Options options) {
+    SimulationContext(Options options) {
         this.options = options;
         this.root = VirtualPlatform.seeded(options.seed());
-        this.beginning = root.nanoTime();
+        this.startNanos = root.nanoTime();
         this.random = new Random(options.seed());
-        this.clock = new Clock(this::now);
+        this.clock = new DatabaseClock(this::now);
         this.database = MemoryDatabase.create(clock);
         this.model = new Model(this, clock, trace, database);
-        this.lines = new LineRules(this, model, clock);
+        this.queueChecker = new QueueChecker(this, model, clock);
     }
 
     Options options() {
@@ -66,7 +66,7 @@ final class World implements Verdict {
         return random;
     }
 
-    Clock clock() {
+    DatabaseClock clock() {
         return clock;
     }
 
@@ -78,8 +78,8 @@ final class World implements Verdict {
         return model;
     }
 
-    LineRules lines() {
-        return lines;
+    QueueChecker queueChecker() {
+        return queueChecker;
     }
 
     /** Returns the tenants of the run. */
@@ -87,8 +87,8 @@ final class World implements Verdict {
         return options.has(Use.TENANTS) ? TENANTS : TENANTS.subList(0, 1);
     }
 
-    Derived derived() {
-        return derived;
+    ExternalStores externalStores() {
+        return externalStores;
     }
 
     Trace trace() {
@@ -97,7 +97,7 @@ final class World implements Verdict {
 
     /** Returns the nanoseconds of virtual time since the start. */
     long now() {
-        return root.nanoTime() - beginning;
+        return root.nanoTime() - startNanos;
     }
 
     /**
@@ -106,21 +106,23 @@ final class World implements Verdict {
      */
     void checkProgress(String process) {
         long now = now();
-        asked = now == askedAt ? asked + 1 : 0;
-        askedAt = now;
-        if (asked > ENDLESS) {
-            broken(Invariant.PROGRESS, process + " asked for the time " + asked + " times in one moment");
-            throw new IllegalStateException(process + " turns in circles");
+        clockReads = now == clockReadAt ? clockReads + 1 : 0;
+        clockReadAt = now;
+        if (clockReads > MAX_CLOCK_READS) {
+            violated(Invariant.PROGRESS, process + " read the clock " + clockReads + " times without time advancing");
+            throw new IllegalStateException(process + " is in a busy loop");
         }
     }
 
     /** Counts calls to an unavailable database. These do no work, so a much lower count indicates a busy loop. */
-    void calledInVain(VirtualProcess process) {
+    void calledWhileDown(VirtualProcess process) {
         long now = now();
-        called = now == calledAt ? called + 1 : 0;
-        calledAt = now;
-        if (called > IN_VAIN) {
-            broken(Invariant.PROGRESS, process + " called a database that is away " + called + " times in one moment");
+        callsWhileDown = now == calledWhileDownAt ? callsWhileDown + 1 : 0;
+        calledWhileDownAt = now;
+        if (callsWhileDown > MAX_CALLS_WHILE_DOWN) {
+            violated(
+                    Invariant.PROGRESS,
+                    process + " called an unavailable database " + callsWhileDown + " times without time advancing");
         }
     }
 
@@ -129,32 +131,32 @@ final class World implements Verdict {
     }
 
     /** Schedules a task that is independent of any process. */
-    void later(Duration delay, Runnable what) {
+    void schedule(Duration delay, Runnable task) {
         root.schedule(delay, () -> {
-            what.run();
-            stepped("world");
+            task.run();
+            taskFinished("world");
         });
     }
 
     /** Advances time. May be called from inside a call. */
-    void pass(Duration time) {
-        passUntil(() -> false, time);
+    void advance(Duration time) {
+        advanceUntil(() -> false, time);
     }
 
     /** Runs an operator request, tolerating a rejection or a lost response. */
-    void ask(Runnable what) {
+    void tryRequest(Runnable task) {
         try {
-            what.run();
+            task.run();
         } catch (FanoutException refused) {
             trace.add(-1);
         }
     }
 
     /** Advances time until a condition holds or the limit is reached. Returns whether the condition held. */
-    boolean passUntil(BooleanSupplier condition, Duration atMost) {
+    boolean advanceUntil(BooleanSupplier condition, Duration atMost) {
         depth++;
         try {
-            Duration took = root.passUntil(() -> broken != null || condition.getAsBoolean(), atMost);
+            Duration took = root.passUntil(() -> violation != null || condition.getAsBoolean(), atMost);
             return took.compareTo(atMost) <= 0;
         } finally {
             depth--;
@@ -162,7 +164,7 @@ final class World implements Verdict {
     }
 
     /** Runs a call that advances time itself. */
-    <R> R within(Supplier<R> call) {
+    <R> R runNested(Supplier<R> call) {
         depth++;
         try {
             return call.get();
@@ -176,101 +178,101 @@ final class World implements Verdict {
     }
 
     /** Records the end of a process's task. */
-    void stepped(String process) {
+    void taskFinished(String process) {
         steps++;
         trace.add(now());
         trace.add(process.hashCode());
-        throwIfBroken();
+        throwIfViolated();
     }
 
     long steps() {
         return steps;
     }
 
-    void throwIfBroken() {
-        if (broken != null) {
-            throw broken;
+    void throwIfViolated() {
+        if (violation != null) {
+            throw violation;
         }
     }
 
     @Override
-    public void broken(Invariant invariant, String seen) {
-        if (broken == null) {
+    public void violated(Invariant invariant, String observation) {
+        if (violation == null) {
             String when = "%.3f s, step %d".formatted(now() / 1e9, steps);
-            broken = new BrokenInvariantError(invariant, seen, options, when);
+            violation = new BrokenInvariantError(invariant, observation, options, when);
         }
     }
 
     /** Decides at random whether a fault occurs now, and counts it if so. */
-    boolean chance(Fault fault, double probability) {
-        boolean happens = faulty && options.has(fault) && random.nextDouble() < probability;
+    boolean injects(Fault fault, double probability) {
+        boolean happens = injectingFaults && options.has(fault) && random.nextDouble() < probability;
         if (happens) {
-            happened(fault);
+            recordFault(fault);
         }
         return happens;
     }
 
-    void happened(Fault fault) {
-        tally.merge(fault, 1, Integer::sum);
-        if (isForgetful(fault)) {
+    void recordFault(Fault fault) {
+        faultCounts.merge(fault, 1, Integer::sum);
+        if (permitsRedelivery(fault)) {
             model.disturbed();
         }
         trace.add(fault.name().hashCode());
     }
 
-    private static boolean isForgetful(Fault fault) {
+    private static boolean permitsRedelivery(Fault fault) {
         return switch (fault) {
             case OUTAGES, UNKNOWN_OUTCOMES, CRASHES, DISCONNECTIONS, STALLS, HOLES -> true;
             default -> false;
         };
     }
 
-    Map<Fault, Integer> tally() {
-        return tally;
+    Map<Fault, Integer> faultCounts() {
+        return faultCounts;
     }
 
-    boolean isFaulty() {
-        return faulty;
+    boolean isInjectingFaults() {
+        return injectingFaults;
     }
 
     /** Stops injecting faults. */
-    void calm() {
-        faulty = false;
-        clock.mend();
+    void stopFaults() {
+        injectingFaults = false;
+        clock.catchUp();
         database.loseNotifications(false);
     }
 
     /** Crashes the database, losing a random number of unflushed commits. */
     void crash() {
-        up = false;
+        databaseUp = false;
         database.crash(random.nextInt(database.unflushed() + 1));
     }
 
     /** Restarts the database. Returns false if it was already running. */
     boolean restart() {
-        if (up) {
+        if (databaseUp) {
             return false;
         }
-        up = true;
+        databaseUp = true;
         database.restart();
         return true;
     }
 
-    boolean isUp() {
-        return up;
+    boolean isDatabaseUp() {
+        return databaseUp;
     }
 
-    Duration upTo(Duration longest) {
+    Duration randomDuration(Duration longest) {
         return Duration.ofNanos((long) (random.nextDouble() * longest.toNanos()));
     }
 
     /** Makes a derived store unavailable for the given time. */
-    void breakStore(String child, Duration time) {
+    void takeStoreDown(String child, Duration time) {
         downUntil.put(child, now() + time.toNanos());
     }
 
-    boolean isDown(Child child) {
-        return faulty && downUntil.getOrDefault(child.name(), 0L) > now();
+    boolean isStoreDown(Child child) {
+        return injectingFaults && downUntil.getOrDefault(child.name(), 0L) > now();
     }
 
     /** Whether a child can never apply an event. */

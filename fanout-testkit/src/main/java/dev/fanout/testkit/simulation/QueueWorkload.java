@@ -24,45 +24,45 @@ import java.util.TreeMap;
  * registered before the first event, several registered at random times that start from the beginning (one with a
  * filter), and one whose queue fills quickly and is later enlarged.
  */
-final class Lines {
+final class QueueWorkload {
 
     /**
      * The name of a filter function, used by the queue and by some instances, that accepts every event but can fail.
      */
-    static final String FICKLE = "fickle";
+    static final String FLAKY_FILTER = "flaky";
 
-    private static final Duration BOUND = Duration.ofMinutes(5);
-    private static final Duration LOOK = Duration.ofMillis(100);
+    private static final Duration TIME_LIMIT = Duration.ofMinutes(5);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final String SLOW = "slow";
-    private static final int SHORT = 3;
+    private static final int SMALL_DEPTH_LIMIT = 3;
 
-    private final World world;
+    private final SimulationContext context;
     private final Store<MemoryTransaction> store;
     private final Map<Long, InstanceSpec> instances = new TreeMap<>();
 
     /** Uses a store without fault injection. */
-    Lines(World world, Store<MemoryTransaction> store) {
-        this.world = world;
+    QueueWorkload(SimulationContext context, Store<MemoryTransaction> store) {
+        this.context = context;
         this.store = store;
     }
 
     /** Sets up the instances before any node runs. Does nothing if the run has no queue. */
-    void begin() {
-        if (world.options().has(Use.QUEUES)) {
-            world.tenants().forEach(this::begin);
+    void start() {
+        if (context.options().has(Use.QUEUES)) {
+            context.tenants().forEach(this::start);
         }
     }
 
-    private void begin(String tenant) {
-        register(InstanceSpec.of(tenant, "all").inFlight(4).filter(FICKLE));
-        register(InstanceSpec.of(tenant, SLOW).depthLimit(SHORT).filter(FICKLE));
+    private void start(String tenant) {
+        register(InstanceSpec.of(tenant, "all").inFlight(4).filter(FLAKY_FILTER));
+        register(InstanceSpec.of(tenant, SLOW).depthLimit(SMALL_DEPTH_LIMIT).filter(FLAKY_FILTER));
         for (Policy policy : Policy.values()) {
             InstanceSpec late = InstanceSpec.of(tenant, "late-" + policy)
                     .policy(policy)
                     .inFlight(policy == Policy.FIFO ? 1 : 2)
                     .fromBeginning();
-            InstanceSpec choosy = policy == Policy.RANDOM ? late.filter(Filter.type(Child.EVEN)) : late;
-            world.later(world.upTo(world.options().chaos()), () -> register(choosy));
+            InstanceSpec spec = policy == Policy.RANDOM ? late.filter(Filter.type(Child.EVEN)) : late;
+            context.schedule(context.randomDuration(context.options().chaos()), () -> register(spec));
         }
     }
 
@@ -74,61 +74,61 @@ final class Lines {
         try {
             Registration registration = new Registration(instance, null);
             if (store.queues()
-                    .register(Child.LINES.name(), List.of(registration))
+                    .register(Child.QUEUE.name(), List.of(registration))
                     .isPresent()) {
                 long no = store.claims()
-                        .line(Child.LINES.name(), instance.tenant(), instance.id())
+                        .line(Child.QUEUE.name(), instance.tenant(), instance.id())
                         .orElseThrow()
                         .no();
                 instances.put(no, instance);
-                world.lines().registered(no, instance);
+                context.queueChecker().registered(no, instance);
                 return;
             }
         } catch (FanoutException down) {
-            world.trace().add(instance.id().hashCode());
+            context.trace().add(instance.id().hashCode());
         }
-        world.later(Duration.ofMillis(300), () -> register(instance.fromBeginning()));
+        context.schedule(Duration.ofMillis(300), () -> register(instance.fromBeginning()));
     }
 
     /** After faults stop, lifts the size limit and checks that every instance has received all published events. */
-    void end() {
-        if (!world.options().has(Use.QUEUES)) {
+    void finish() {
+        if (!context.options().has(Use.QUEUES)) {
             return;
         }
-        world.tenants().forEach(tenant -> register(InstanceSpec.of(tenant, SLOW)));
+        context.tenants().forEach(tenant -> register(InstanceSpec.of(tenant, SLOW)));
         boolean mayMiss =
-                world.options().has(Fault.RETENTION) || world.options().has(Fault.HOLES);
-        long end = world.now() + (mayMiss ? Duration.ofSeconds(10) : BOUND).toNanos();
-        while (!missing().isEmpty() && world.now() < end) {
+                context.options().has(Fault.RETENTION) || context.options().has(Fault.HOLES);
+        long deadline = context.now() + (mayMiss ? Duration.ofSeconds(10) : TIME_LIMIT).toNanos();
+        while (!missing().isEmpty() && context.now() < deadline) {
             store.leases()
                     .survey()
                     .layout()
-                    .attachment(Child.LINES.name())
+                    .attachment(Child.QUEUE.name())
                     .ifPresent(queue -> store.parked().request(queue, Optional.empty(), Wish.REQUEUE));
             instances.values().forEach(this::requeue);
-            world.pass(LOOK);
-            world.throwIfBroken();
+            context.advance(POLL_INTERVAL);
+            context.throwIfViolated();
         }
         missing().forEach((instance, missing) -> {
             if (missing < 0 || !mayMiss) {
-                world.broken(Invariant.LINES, instance + " lacks " + missing + " events after " + BOUND);
+                context.violated(Invariant.LINES, instance + " lacks " + missing + " events after " + TIME_LIMIT);
             }
         });
         instances.values().forEach(this::checkOrder);
-        world.throwIfBroken();
+        context.throwIfViolated();
     }
 
     private void requeue(InstanceSpec instance) {
         store.queues()
                 .blocks()
-                .unpark(Child.LINES.name(), instance.tenant(), instance.id(), Optional.empty(), Wish.REQUEUE);
+                .unpark(Child.QUEUE.name(), instance.tenant(), instance.id(), Optional.empty(), Wish.REQUEUE);
     }
 
     /** Counts each instance's missing events. A negative count indicates duplicates. */
     private Map<String, Long> missing() {
         Map<String, Long> missing = new TreeMap<>();
         instances.forEach((no, instance) -> {
-            long left = world.model().published.count(Child.LINES, instance) - got(no, instance);
+            long left = context.model().logModel.count(Child.QUEUE, instance) - receivedCount(no, instance);
             if (left != 0) {
                 missing.put(instance.tenant() + "/" + instance.id(), left);
             }
@@ -136,22 +136,23 @@ final class Lines {
         return missing;
     }
 
-    private long got(long no, InstanceSpec instance) {
+    private long receivedCount(long no, InstanceSpec instance) {
         Depth depth = store.claims()
-                .depths(Child.LINES.name(), instance.tenant(), Optional.of(instance.id()), 1)
+                .depths(Child.QUEUE.name(), instance.tenant(), Optional.of(instance.id()), 1)
                 .get(0);
-        return world.lines().done(no) + depth.items() + depth.dead();
+        return context.queueChecker().completedCount(no) + depth.items() + depth.dead();
     }
 
     /** Checks that each event is queued once and in entity order, regardless of faults. */
     private void checkOrder(InstanceSpec instance) {
         Map<EntityRef, Long> last = new HashMap<>();
-        for (Event event : world.database().waiting(Child.LINES.name(), instance.tenant(), instance.id())) {
+        for (Event event : context.database().waiting(Child.QUEUE.name(), instance.tenant(), instance.id())) {
             Long before = last.put(event.entity(), event.version());
             if (before != null && before >= event.version()) {
-                world.broken(
+                context.violated(
                         Invariant.LINES,
-                        instance.id() + " got v" + event.version() + " of " + event.entity() + " after v" + before);
+                        instance.id() + " received v" + event.version() + " of " + event.entity() + " after v"
+                                + before);
             }
         }
     }

@@ -9,24 +9,27 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /** Simulates external derived stores: the versions applied since the last reset, per generation and entity. */
-final class Derived {
+final class ExternalStores {
 
-    private final Map<Copy, Map<EntityRef, NavigableSet<Long>>> copies = new HashMap<>();
+    private final Map<GenerationKey, Map<EntityRef, NavigableSet<Long>>> generations = new HashMap<>();
 
-    private record Copy(String child, int generation) {}
+    private record GenerationKey(String child, int generation) {}
 
     void apply(Child child, int generation, Event event) {
-        copies.computeIfAbsent(new Copy(child.name(), generation), fresh -> new HashMap<>())
+        generations
+                .computeIfAbsent(new GenerationKey(child.name(), generation), fresh -> new HashMap<>())
                 .computeIfAbsent(event.entity(), unknown -> new TreeSet<>())
                 .add(event.version());
     }
 
     /** Resets or drops a generation. */
     void clear(Child child, int generation) {
-        copies.remove(new Copy(child.name(), generation));
+        generations.remove(new GenerationKey(child.name(), generation));
     }
 
     NavigableSet<Long> versions(Child child, int generation, EntityRef entity) {
-        return copies.getOrDefault(new Copy(child.name(), generation), Map.of()).getOrDefault(entity, new TreeSet<>());
+        return generations
+                .getOrDefault(new GenerationKey(child.name(), generation), Map.of())
+                .getOrDefault(entity, new TreeSet<>());
     }
 }

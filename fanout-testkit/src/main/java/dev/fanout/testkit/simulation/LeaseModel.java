@@ -13,62 +13,64 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /** Models lease ownership: each resource's highest token and holder, and the times of each node's heartbeats. */
-final class Owners {
+final class LeaseModel {
 
-    private static final long NOBODY = -1;
+    private static final long NO_OWNER = -1;
 
-    private final Verdict verdict;
+    private final ViolationReporter violations;
     private final Map<String, Holder> holders = new HashMap<>();
-    private final Map<Long, List<Long>> beats = new HashMap<>();
+    private final Map<Long, List<Long>> heartbeats = new HashMap<>();
     private final Map<Long, Long> leaseNanos = new HashMap<>();
 
     /** Leases that had expired when a call returned and have not been renewed since. */
-    private final Set<Lease> runOut = new HashSet<>();
+    private final Set<Lease> expired = new HashSet<>();
 
-    private record Holder(long token, long node, long times) {}
+    private record Holder(long token, long node, long ownerChanges) {}
 
-    Owners(Verdict verdict) {
-        this.verdict = verdict;
+    LeaseModel(ViolationReporter violations) {
+        this.violations = violations;
     }
 
     void joined(long node, Duration lease, long now) {
         leaseNanos.put(node, lease.toNanos());
-        beat(node, now);
+        heartbeat(node, now);
     }
 
-    void beat(long node, long now) {
-        beats.computeIfAbsent(node, n -> new ArrayList<>()).add(now);
-        runOut.removeIf(lease -> lease.node() == node);
+    void heartbeat(long node, long now) {
+        heartbeats.computeIfAbsent(node, n -> new ArrayList<>()).add(now);
+        expired.removeIf(lease -> lease.node() == node);
     }
 
     /** Checks the start of a call to an external store. */
-    void calling(Lease lease) {
-        if (runOut.contains(lease)) {
-            verdict.broken(Invariant.SILENCE, lease + " had run out by the end of its last call, and begins another");
+    void callStarted(Lease lease) {
+        if (expired.contains(lease)) {
+            violations.violated(
+                    Invariant.SILENCE, lease + " expired during the previous call, but another call started");
         }
     }
 
     /** Records the end of a call to an external store. */
-    void called(Lease lease, long now) {
+    void callEnded(Lease lease, long now) {
         if (!isAlive(lease.node(), now + 1)) {
-            runOut.add(lease);
+            expired.add(lease);
         }
     }
 
-    void gone(long node) {
-        beats.remove(node);
+    void nodeRemoved(long node) {
+        heartbeats.remove(node);
     }
 
     /** Checks a lease takeover by a node that read the leases at {@code lookedAt}. */
-    void taken(Lease lease, long lookedAt) {
+    void taken(Lease lease, long readAt) {
         Holder before = holder(lease.resource());
         if (lease.token() <= before.token()) {
-            verdict.broken(Invariant.FENCE, lease + " was given although token " + before.token() + " was before");
+            violations.violated(Invariant.FENCE, lease + " was granted after token " + before.token());
         }
-        if (before.node() != lease.node() && isAlive(before.node(), lookedAt)) {
-            verdict.broken(Invariant.OWNERSHIP, lease + " was taken from node " + before.node() + ", which is alive");
+        if (before.node() != lease.node() && isAlive(before.node(), readAt)) {
+            violations.violated(
+                    Invariant.OWNERSHIP, lease + " was taken from node " + before.node() + ", which is alive");
         }
-        holders.put(lease.resource(), new Holder(lease.token(), lease.node(), before.times() + 1));
+        holders.put(lease.resource(), new Holder(lease.token(), lease.node(), before.ownerChanges() + 1));
     }
 
     /**
@@ -77,13 +79,13 @@ final class Owners {
      */
     private boolean isAlive(long node, long at) {
         long lease = leaseNanos.getOrDefault(node, 0L);
-        return beats.getOrDefault(node, List.of()).stream().anyMatch(beat -> beat < at && at - beat < lease);
+        return heartbeats.getOrDefault(node, List.of()).stream().anyMatch(beat -> beat < at && at - beat < lease);
     }
 
     void released(Lease lease) {
         Holder known = holder(lease.resource());
         if (known.token() == lease.token() && known.node() == lease.node()) {
-            holders.put(lease.resource(), new Holder(known.token(), NOBODY, known.times()));
+            holders.put(lease.resource(), new Holder(known.token(), NO_OWNER, known.ownerChanges()));
         }
     }
 
@@ -91,20 +93,20 @@ final class Owners {
      * Clears the partition owners of an ended attachment. Tokens may restart, because the sweep deletes the leases of
      * detached children; a stale writer is then recognised by its old attachment.
      */
-    void raised(String child, int partitions) {
+    void clearOwners(String child, int partitions) {
         for (int partition = 0; partition < partitions; partition++) {
             String resource = resource(child, partition);
             Holder known = holder(resource);
-            holders.put(resource, new Holder(0, NOBODY, known.times() + 1));
+            holders.put(resource, new Holder(0, NO_OWNER, known.ownerChanges() + 1));
         }
     }
 
     /** Checks a write committed under a lease. */
     void wrote(Lease lease) {
         Holder known = holder(lease.resource());
-        boolean anothers = known.node() != NOBODY && known.node() != lease.node();
-        if (lease.token() < known.token() || (lease.token() == known.token() && anothers)) {
-            verdict.broken(Invariant.FENCE, lease + " committed a write although " + known + " had been given");
+        boolean ownedByOther = known.node() != NO_OWNER && known.node() != lease.node();
+        if (lease.token() < known.token() || (lease.token() == known.token() && ownedByOther)) {
+            violations.violated(Invariant.FENCE, lease + " committed a write although " + known + " holds the lease");
         }
     }
 
@@ -114,19 +116,19 @@ final class Owners {
     }
 
     /** Returns how often a resource changed owner. */
-    long times(String resource) {
-        return holder(resource).times();
+    long ownerChanges(String resource) {
+        return holder(resource).ownerChanges();
     }
 
     /** Adopts the leases that survived a crash, which can undo a recent takeover. */
     void restored(List<Held> stored) {
-        Map<String, Held> left = new HashMap<>();
-        stored.forEach(held -> left.put(held.resource(), held));
+        Map<String, Held> surviving = new HashMap<>();
+        stored.forEach(held -> surviving.put(held.resource(), held));
         holders.replaceAll((resource, known) -> {
-            Held held = left.getOrDefault(resource, new Held(resource, OptionalLong.empty(), 0));
-            long node = held.node().orElse(NOBODY);
+            Held held = surviving.getOrDefault(resource, new Held(resource, OptionalLong.empty(), 0));
+            long node = held.node().orElse(NO_OWNER);
             boolean same = known.token() == held.token() && known.node() == node;
-            return same ? known : new Holder(held.token(), node, known.times() + 1);
+            return same ? known : new Holder(held.token(), node, known.ownerChanges() + 1);
         });
     }
 
@@ -135,6 +137,6 @@ final class Owners {
     }
 
     private Holder holder(String resource) {
-        return holders.getOrDefault(resource, new Holder(0, NOBODY, 0));
+        return holders.getOrDefault(resource, new Holder(0, NO_OWNER, 0));
     }
 }

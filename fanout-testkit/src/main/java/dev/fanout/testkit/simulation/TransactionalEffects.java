@@ -4,22 +4,22 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.EntityRef;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.simulation.PublishedLog.Entry;
+import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Tracks the rows that transactional children write. Each entity's row lists its versions in the order applied. */
-final class Effects {
+final class TransactionalEffects {
 
     private final MemoryDatabase database;
-    private final Verdict verdict;
+    private final ViolationReporter violations;
     private final Map<String, String> rows = new TreeMap<>();
 
-    Effects(MemoryDatabase database, Verdict verdict) {
+    TransactionalEffects(MemoryDatabase database, ViolationReporter violations) {
         this.database = database;
-        this.verdict = verdict;
+        this.violations = violations;
     }
 
     static String row(Child child, Entry entry) {
@@ -30,17 +30,17 @@ final class Effects {
         return child.name() + " of ";
     }
 
-    static String with(String effects, Entry entry) {
+    static String append(String effects, Entry entry) {
         return effects + " " + entry.version();
     }
 
     /** Records a committed effect. */
     void committed(Child child, Entry entry) {
-        rows.merge(row(child, entry), with("", entry), String::concat);
+        rows.merge(row(child, entry), append("", entry), String::concat);
     }
 
     /** Clears a child's rows in a transaction that commits immediately. */
-    void empty(Child child, MemoryTransaction tx) {
+    void clear(Child child, MemoryTransaction tx) {
         rows.replaceAll((row, effects) -> {
             if (!row.startsWith(prefix(child))) {
                 return effects;
@@ -74,7 +74,8 @@ final class Effects {
     private void check(String row) {
         String stored = database.row(row).orElse("");
         if (!stored.equals(rows.get(row))) {
-            verdict.broken(Invariant.EXACTLY_ONCE, row + ": effects are" + stored + ", and should be" + rows.get(row));
+            violations.violated(
+                    Invariant.EXACTLY_ONCE, row + ": effects are" + stored + ", and should be" + rows.get(row));
         }
     }
 
@@ -83,7 +84,9 @@ final class Effects {
         rows.replaceAll((row, effects) -> {
             String stored = database.row(row).orElse("");
             if (!effects.startsWith(stored)) {
-                verdict.broken(Invariant.EXACTLY_ONCE, row + ": effects were" + effects + ", and now are" + stored);
+                violations.violated(
+                        Invariant.EXACTLY_ONCE,
+                        row + ": effects were" + effects + " before the crash, and now are" + stored);
             }
             return stored;
         });

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.simulation;
+
+import dev.fanout.Append;
+import dev.fanout.Appended;
+import dev.fanout.EntityRef;
+import dev.fanout.FanoutException;
+import dev.fanout.Payload;
+import dev.fanout.StoreUnavailableException;
+import dev.fanout.spi.Appends;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import dev.fanout.testkit.memory.WouldBlockException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Checks that each append succeeds regardless of the children's state, takes no virtual time and needs no other task to
+ * run. Tracks entity locks from the application's calls, independently of the store.
+ */
+final class AppendChecker {
+
+    private final SimulationContext context;
+    private final Appends<MemoryTransaction> appends;
+    private final Map<EntityRef, PendingAppend> locked = new LinkedHashMap<>();
+    private final Map<EntityRef, EntityState> committed = new HashMap<>();
+
+    private record EntityState(long version, String json) {}
+
+    private record PendingAppend(MemoryTransaction tx, EntityState state) {}
+
+    AppendChecker(SimulationContext context, Appends<MemoryTransaction> appends) {
+        this.context = context;
+        this.appends = appends;
+    }
+
+    /** Appends events with a state. Returns empty if the append was rejected. */
+    Optional<Appended> append(Node node, MemoryTransaction tx, Append events, String state) {
+        EntityRef entity = events.entity();
+        long startedAt = context.now();
+        long steps = context.steps();
+        try {
+            Appended appended = node.fanout().append(tx, events.stateJson(state));
+            locked.put(entity, new PendingAppend(tx, new EntityState(appended.version(), state)));
+            return Optional.of(appended);
+        } catch (FanoutException refused) {
+            boolean isLocked = refused instanceof WouldBlockException && isLockedByOther(entity, tx);
+            if (!isLocked && !(refused instanceof StoreUnavailableException && hasNoDatabase(node, tx))) {
+                context.violated(Invariant.APPEND, "an append to " + entity + " was refused: " + refused);
+            }
+            return Optional.empty();
+        } finally {
+            if (context.now() != startedAt || context.steps() != steps) {
+                Duration took = Duration.ofNanos(context.now() - startedAt);
+                context.violated(Invariant.APPEND, "an append to " + entity + " waited for " + took);
+            }
+        }
+    }
+
+    private boolean isLockedByOther(EntityRef entity, MemoryTransaction tx) {
+        PendingAppend pendingAppend = locked.get(entity);
+        return pendingAppend != null && pendingAppend.tx() != tx;
+    }
+
+    /** Returns whether the process has died or faults have so far prevented schema creation. */
+    private boolean hasNoDatabase(Node node, MemoryTransaction tx) {
+        return !node.isAlive() || appends.layout(tx).isEmpty();
+    }
+
+    /** Records the end of a transaction, which committed either all of its writes or none. */
+    void ended(MemoryTransaction tx, boolean isCommitted) {
+        locked.forEach((entity, pendingAppend) -> {
+            if (pendingAppend.tx() == tx && isCommitted) {
+                committed.put(entity, pendingAppend.state());
+            }
+            if (pendingAppend.tx() == tx && context.isDatabaseUp()) {
+                checkState(entity);
+            }
+        });
+        locked.values().removeIf(pendingAppend -> pendingAppend.tx() == tx);
+    }
+
+    private void checkState(EntityRef entity) {
+        try (MemoryTransaction tx = context.database().beginWithoutWaiting()) {
+            Optional<EntityState> found = appends.find(tx, entity)
+                    .map(row -> new EntityState(
+                            row.version(), row.state().map(Payload::json).orElse("")));
+            Optional<EntityState> expected = Optional.ofNullable(committed.get(entity));
+            if (!found.equals(expected)) {
+                context.violated(Invariant.NO_ORPHAN, entity + " is " + found + " instead of " + expected);
+            }
+        }
+    }
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.simulation;
+
+import dev.fanout.EntityRef;
+import dev.fanout.InstanceSpec;
+import dev.fanout.InstanceSpec.Policy;
+import dev.fanout.spi.Claims;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Claims.Holding;
+import dev.fanout.testkit.simulation.PartitionLog.Entry;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Checks claimed queue items: their instance, their claimant, their delivery order, and that no acknowledged item is
+ * redelivered.
+ */
+final class QueueChecker {
+
+    private final ViolationReporter violations;
+    private final Model model;
+    private final DatabaseClock clock;
+    private final Map<Long, InstanceQueue> queues = new HashMap<>();
+
+    private record ItemVersion(long entityNo, long version) {
+
+        static ItemVersion of(Claim claim) {
+            return new ItemVersion(claim.entityNo(), claim.version());
+        }
+    }
+
+    /** An instance queue's completed items, and the lease expiry of its in-flight items by the database clock. */
+    private record InstanceQueue(InstanceSpec spec, Set<ItemVersion> completed, Map<ItemVersion, Instant> inFlight) {
+
+        @Override
+        public String toString() {
+            return spec.tenant() + "/" + spec.id();
+        }
+    }
+
+    QueueChecker(ViolationReporter violations, Model model, DatabaseClock clock) {
+        this.violations = violations;
+        this.model = model;
+        this.clock = clock;
+    }
+
+    /** Records a registered instance. */
+    void registered(long no, InstanceSpec spec) {
+        queues.putIfAbsent(no, new InstanceQueue(spec, new HashSet<>(), new HashMap<>()));
+    }
+
+    /** Returns the number of completed items of an instance queue. */
+    long completedCount(long no) {
+        InstanceQueue queue = queues.get(no);
+        return queue == null ? 0 : queue.completed().size();
+    }
+
+    /** Checks newly claimed items, after expired claims have been released. */
+    void claimed(List<Long> scope, List<Claim> claimed, Duration lease, Claims claims) {
+        Instant now = clock.instant();
+        queues.forEach((no, queue) -> {
+            if (scope.contains(no)) {
+                queue.inFlight().values().removeIf(until -> !until.isAfter(now));
+            }
+        });
+        Set<ItemVersion> sameBatch = new HashSet<>();
+        for (Claim claim : claimed) {
+            InstanceQueue queue = queues.get(claim.line());
+            if (queue != null) {
+                claimed(queue, claim, sameBatch, claims);
+                sameBatch.add(ItemVersion.of(claim));
+                queue.inFlight().put(ItemVersion.of(claim), now.plus(lease));
+            }
+        }
+    }
+
+    private void claimed(InstanceQueue queue, Claim claim, Set<ItemVersion> sameBatch, Claims claims) {
+        ItemVersion item = ItemVersion.of(claim);
+        EntityRef entity = model.logModel.entity(claim.entityNo()).orElseThrow();
+        String description = "v" + claim.version() + " of " + entity;
+        if (!entity.tenant().equals(queue.spec().tenant())) {
+            violated(queue, "received " + description + ", which belongs to another tenant");
+        }
+        List<Entry> scope = model.logModel.retainedEntries(Child.QUEUE, entity);
+        if (scope.stream().anyMatch(entry -> entry.version() == claim.version() && !accepts(queue, entry))) {
+            violated(queue, "received " + description + ", which its filter rejects");
+        }
+        if (queue.completed().contains(item)) {
+            violated(queue, "received " + description + " again after acknowledging it");
+        }
+        if (queue.inFlight().containsKey(item)) {
+            violated(queue, "received " + description + ", which another consumer has claimed");
+        }
+        int busy = queue.inFlight().size();
+        if (busy >= queue.spec().inFlight()) {
+            violated(queue, "received " + description + " although " + busy + " of its items were in flight");
+        }
+        if (queue.spec().policy() == Policy.FIFO) {
+            checkOrder(queue, claim, scope, sameBatch, claims);
+        }
+    }
+
+    private static boolean accepts(InstanceQueue queue, Entry entry) {
+        return queue.spec().filter().passesType(entry.type());
+    }
+
+    /**
+     * Checks that earlier versions are completed, dead, or claimed by the same consumer, which processes them in order.
+     */
+    private void checkOrder(
+            InstanceQueue queue, Claim claim, List<Entry> scope, Set<ItemVersion> sameBatch, Claims claims) {
+        for (Entry before : scope) {
+            ItemVersion item = new ItemVersion(before.entityNo(), before.version());
+            if (before.version() < claim.version()
+                    && !queue.completed().contains(item)
+                    && !sameBatch.contains(item)
+                    && !isDead(claims, claim.line(), item)) {
+                violated(queue, "received v" + claim.version() + " before " + before);
+            }
+        }
+    }
+
+    private static boolean isDead(Claims claims, long queue, ItemVersion item) {
+        return claims.dead(List.of(queue), Integer.MAX_VALUE).stream()
+                .anyMatch(dead -> ItemVersion.of(dead.claim()).equals(item));
+    }
+
+    /** Marks items as completed, except those whose claims were lost. */
+    void acknowledged(List<Claim> requested, List<Claim> lost) {
+        for (Claim claim : requested) {
+            InstanceQueue queue = queues.get(claim.line());
+            if (queue != null && !lost.contains(claim)) {
+                queue.inFlight().remove(ItemVersion.of(claim));
+                if (!queue.completed().add(ItemVersion.of(claim))) {
+                    violated(
+                            queue,
+                            "had v" + claim.version() + " of entity " + claim.entityNo() + " acknowledged twice");
+                }
+            }
+        }
+    }
+
+    /** Records that items were released or their leases extended. */
+    void releasedOrExtended(List<Claim> requested, List<Claim> lost, Holding holding) {
+        for (Claim claim : requested) {
+            InstanceQueue queue = queues.get(claim.line());
+            if (queue != null && !lost.contains(claim)) {
+                queue.inFlight().remove(ItemVersion.of(claim));
+                if (holding.inFlight()) {
+                    queue.inFlight().put(ItemVersion.of(claim), clock.instant().plus(holding.after()));
+                }
+            }
+        }
+    }
+
+    /** Clears in-flight claims, which need not survive a crash. Acknowledgements must survive. */
+    void crashed() {
+        queues.values().forEach(queue -> queue.inFlight().clear());
+    }
+
+    private void violated(InstanceQueue queue, String observation) {
+        violations.violated(Invariant.LINES, queue + " " + observation);
+    }
+}
