@@ -41,7 +41,7 @@ final class InterceptedTransaction {
     interface Steps {
 
         /** Calls the projection. */
-        void work(GuardedConnection tx) throws Exception;
+        void work(Connection tx) throws Exception;
 
         /** Runs the last statements before the commit. */
         void beforeCommit();
@@ -71,7 +71,7 @@ final class InterceptedTransaction {
             throws Exception {
         Throwable thrown = null;
         try {
-            interceptor.intercept(new ManagedConnection(), this::work);
+            interceptor.intercept(new ManagedConnection().proxy(), this::work);
         } catch (Throwable e) {
             thrown = e;
         }
@@ -101,7 +101,7 @@ final class InterceptedTransaction {
         }
         state = State.WORKING;
         try {
-            steps.work(new ProjectionConnection(Objects.requireNonNull(afterEvent, "afterEvent")));
+            steps.work(new ProjectionConnection(Objects.requireNonNull(afterEvent, "afterEvent")).proxy());
             state = State.WORK_DONE;
         } catch (Exception e) {
             failure = e;
@@ -160,7 +160,7 @@ final class InterceptedTransaction {
         }
 
         @Override
-        public void setAutoCommit(boolean value) throws SQLException {
+        void setAutoCommit(boolean value) throws SQLException {
             if (state == State.COMMITTED) {
                 connection.setAutoCommit(value);
             } else if (value) {
@@ -169,7 +169,7 @@ final class InterceptedTransaction {
         }
 
         @Override
-        public void commit() throws SQLException {
+        void commit() throws SQLException {
             if (state == State.COMMITTED) {
                 connection.commit();
                 return;
@@ -199,7 +199,7 @@ final class InterceptedTransaction {
         }
 
         @Override
-        public void rollback() throws SQLException {
+        void rollback() throws SQLException {
             if (state == State.WORKING) {
                 throw refusal("rollback()");
             }
@@ -214,7 +214,7 @@ final class InterceptedTransaction {
         }
 
         @Override
-        public void close() {
+        void close() {
             // The store returns the connection to the pool.
         }
     }

@@ -207,7 +207,7 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     @Override
     public Duration patience(Connection tx) {
-        return ((GuardedConnection) tx).idleTimer().remaining();
+        return GuardedConnection.idleTimerOf(tx).remaining();
     }
 
     private boolean deliver(
@@ -222,14 +222,17 @@ public final class PostgresCursors implements Cursors<Connection> {
         IdleTimer idleTimer = new IdleTimer(storeContext.idleLimit());
         if (interceptor == null) {
             writeCheckpoint(
-                    connection, limit, idleTimer, runDelivery(new GuardedConnection(connection, idleTimer), delivery));
+                    connection,
+                    limit,
+                    idleTimer,
+                    runDelivery(new GuardedConnection(connection, idleTimer).proxy(), delivery));
             return true;
         }
         InterceptedTransaction.Steps steps = new InterceptedTransaction.Steps() {
             private @Nullable Advance advance;
 
             @Override
-            public void work(GuardedConnection tx) throws DeliveryFailed, NothingToCommit {
+            public void work(Connection tx) throws DeliveryFailed, NothingToCommit {
                 advance = runDelivery(tx, delivery);
             }
 
@@ -278,7 +281,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         sessions.<Boolean, Exception>committing(what, (connection, limit, cancel) -> {
             InterceptedTransaction.Steps steps = new InterceptedTransaction.Steps() {
                 @Override
-                public void work(GuardedConnection tx) throws Exception {
+                public void work(Connection tx) throws Exception {
                     reset.in(tx);
                 }
 
@@ -314,7 +317,7 @@ public final class PostgresCursors implements Cursors<Connection> {
                 : SqlFailures.of("delivering", failure);
     }
 
-    private static Advance runDelivery(GuardedConnection guarded, Delivery<Connection> delivery)
+    private static Advance runDelivery(Connection guarded, Delivery<Connection> delivery)
             throws DeliveryFailed, NothingToCommit {
         Advance advance;
         try {

@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal;
 
 import dev.fanout.FanoutListener;
+import java.io.Flushable;
 import java.sql.CallableStatement;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -38,6 +39,7 @@ public final class FanoutRuntimeHints implements RuntimeHintsRegistrar {
             hints.proxies().registerJdkProxy(type);
             hints.reflection().registerType(type, MemberCategory.INVOKE_PUBLIC_METHODS);
         }
+        hints.proxies().registerJdkProxy(Connection.class, Flushable.class);
         for (String type : CALLED_BY_NAME) {
             hints.reflection().registerType(TypeReference.of(type), MemberCategory.INVOKE_PUBLIC_METHODS);
         }
