@@ -71,11 +71,12 @@ public final class PostgresParked implements Parked {
                         .add(limit)
                         .add(bytes);
                 try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
-                    EventRowMapper events = new EventRowMapper(storeContext.codec());
+                    EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
+                    int replayed = rows.findColumn("replayed");
                     List<LogRecord> records = new ArrayList<>();
                     while (rows.next()) {
-                        LogRecord record = events.record(rows, 1, rows.getString(14), rows.getLong(15));
-                        records.add(rows.getBoolean(16) ? record.asReplayed() : record);
+                        LogRecord record = events.record();
+                        records.add(rows.getBoolean(replayed) ? record.asReplayed() : record);
                     }
                     return records;
                 }

@@ -10,13 +10,17 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Maps the rows of {@code publish.sql}, {@code read-log.sql} and similar statements to log records. Use one instance
- * per batch: it decodes repeated entities and type names once and shares them.
+ * Reads log records from a result with the columns of {@code fragment/event-columns.sql}. The caller moves the result's
+ * cursor. An instance resolves the column indexes once, and decodes repeated entities and type names once.
  *
  * <p>Times are read as microseconds, at a tenth of the cost of timestamp objects.
  */
@@ -24,51 +28,106 @@ public final class EventRowMapper {
 
     private static final long MICROS = 1_000_000;
 
+    private enum Column {
+        POSITION,
+        COMMITTED_AT,
+        TENANT_SEQ,
+        ENTITY_NO,
+        VERSION,
+        SIZE,
+        EVENT_ID,
+        EVENT_TYPE,
+        DELETED,
+        HEADERS,
+        OCCURRED_AT,
+        TENANT,
+        ENTITY_TYPE,
+        ENTITY_ID,
+        PAYLOAD;
+
+        private final String label = name().toLowerCase(Locale.ROOT);
+    }
+
+    private final ResultSet rows;
     private final Codec codec;
+    private final Map<Column, Integer> indexes = new EnumMap<>(Column.class);
     private final Map<Long, EntityRef> entities = new HashMap<>();
     private final Map<String, String> types = new HashMap<>();
 
-    public EventRowMapper(Codec codec) {
+    public EventRowMapper(ResultSet rows, Codec codec) throws SQLException {
+        this.rows = rows;
         this.codec = codec;
+        for (Column column : Column.values()) {
+            indexes.put(column, rows.findColumn(column.label));
+        }
     }
 
-    /**
-     * Reads one record from the current row.
-     *
-     * @param at the index of the position column; committed_at and the event's columns follow it
-     * @param payload the payload, from the column after those
-     * @param tenantSequence the event's sequence number within its tenant, or 0 if it has none
-     */
-    public LogRecord record(ResultSet row, int at, String payload, long tenantSequence) throws SQLException {
-        return record(row, at, payload, tenantSequence, 0);
+    public long position() throws SQLException {
+        return number(Column.POSITION);
     }
 
-    /** Reads one record whose event carries an incarnation. */
-    public LogRecord record(ResultSet row, int at, String payload, long tenantSequence, int incarnation)
-            throws SQLException {
-        long entityNo = row.getLong(at + 2);
+    public long entityNo() throws SQLException {
+        return number(Column.ENTITY_NO);
+    }
+
+    public long version() throws SQLException {
+        return number(Column.VERSION);
+    }
+
+    /** Reads the current row. */
+    public LogRecord record() throws SQLException {
+        return record(number(Column.TENANT_SEQ), 0);
+    }
+
+    /** Reads the current row, with a tenant sequence number and an incarnation from another source. */
+    public LogRecord record(long tenantSequence, int incarnation) throws SQLException {
+        return record(text(Column.PAYLOAD), tenantSequence, incarnation);
+    }
+
+    /** Reads the current row, unless the statement left out its payload. */
+    public Optional<LogRecord> recordIfComplete() throws SQLException {
+        String payload = text(Column.PAYLOAD);
+        return payload == null ? Optional.empty() : Optional.of(record(payload, number(Column.TENANT_SEQ), 0));
+    }
+
+    private LogRecord record(String payload, long tenantSequence, int incarnation) throws SQLException {
+        long entityNo = entityNo();
         Event event = new Event(
-                row.getObject(at + 5, UUID.class),
-                entity(row, at + 10, entityNo),
-                row.getLong(at + 3),
-                intern(row.getString(at + 6)),
+                rows.getObject(index(Column.EVENT_ID), UUID.class),
+                entity(entityNo),
+                version(),
+                intern(text(Column.EVENT_TYPE)),
                 Payload.of(payload, codec),
-                HeaderJson.decode(row.getString(at + 8)),
-                instant(row.getLong(at + 9)),
-                row.getBoolean(at + 7),
+                HeaderJson.decode(text(Column.HEADERS)),
+                instant(number(Column.OCCURRED_AT)),
+                rows.getBoolean(index(Column.DELETED)),
                 incarnation,
                 tenantSequence,
                 false);
-        return new LogRecord(row.getLong(at), instant(row.getLong(at + 1)), entityNo, row.getInt(at + 4), event);
+        return new LogRecord(
+                position(), instant(number(Column.COMMITTED_AT)), entityNo, rows.getInt(index(Column.SIZE)), event);
     }
 
-    private EntityRef entity(ResultSet row, int at, long entityNo) throws SQLException {
+    private EntityRef entity(long entityNo) throws SQLException {
         EntityRef known = entities.get(entityNo);
         if (known == null) {
-            known = new EntityRef(intern(row.getString(at)), intern(row.getString(at + 1)), row.getString(at + 2));
+            known = new EntityRef(
+                    intern(text(Column.TENANT)), intern(text(Column.ENTITY_TYPE)), text(Column.ENTITY_ID));
             entities.put(entityNo, known);
         }
         return known;
+    }
+
+    private long number(Column column) throws SQLException {
+        return rows.getLong(index(column));
+    }
+
+    private String text(Column column) throws SQLException {
+        return rows.getString(index(column));
+    }
+
+    private int index(Column column) {
+        return Objects.requireNonNull(indexes.get(column));
     }
 
     private String intern(String text) {

@@ -6,12 +6,14 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Iterates over the results of statements that were sent in one round trip. */
 public final class MultiResults {
 
     private final PreparedStatement statement;
     private boolean rows;
+    private @Nullable ResultSet current;
 
     private MultiResults(PreparedStatement statement, boolean rows) {
         this.statement = statement;
@@ -27,6 +29,7 @@ public final class MultiResults {
     public MultiResults skip(int count) throws SQLException {
         for (int i = 0; i < count; i++) {
             rows = statement.getMoreResults();
+            current = null;
         }
         return this;
     }
@@ -36,7 +39,11 @@ public final class MultiResults {
         if (!rows) {
             throw new SQLException("a statement that should return rows returned none: its file was changed", "02000");
         }
-        return statement.getResultSet();
+        // JDBC allows one call of getResultSet per result.
+        if (current == null) {
+            current = statement.getResultSet();
+        }
+        return current;
     }
 
     /** Returns the current result, which must be a single number. */

@@ -8,6 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -15,10 +17,14 @@ import java.util.stream.Collectors;
  *
  * <p>A statement is sent without the file's comments and prefixed with its name, so that an entry in {@code
  * pg_stat_activity} or the server log identifies its file.
+ *
+ * <p><code>${include:name argument}</code> inserts {@code sql/fragment/name.sql}, with the optional argument in place
+ * of <code>${argument}</code>.
  */
 public final class Statements {
 
     private static final String FOLDER = "/dev/fanout/postgres/";
+    private static final Pattern INCLUDE = Pattern.compile("\\$\\{include:([a-z-]+) ?([^}]*)}");
 
     private final SchemaName schema;
     private final Map<String, String> loaded = new ConcurrentHashMap<>();
@@ -55,13 +61,19 @@ public final class Statements {
     }
 
     private String load(String name) {
-        String body = text("sql/" + name + ".sql")
+        String body = INCLUDE.matcher(withoutComments(name))
+                .replaceAll(include -> Matcher.quoteReplacement(
+                        withoutComments("fragment/" + include.group(1)).replace("${argument}", include.group(2))));
+        String bare = body.endsWith(";") ? body.substring(0, body.length() - 1) : body;
+        return "/* fanout " + name.substring(name.indexOf('/') + 1) + " */ " + bare;
+    }
+
+    private String withoutComments(String name) {
+        return text("sql/" + name + ".sql")
                 .lines()
                 .filter(line -> !line.isBlank() && !line.stripLeading().startsWith("--"))
                 .collect(Collectors.joining("\n"))
                 .strip();
-        String bare = body.endsWith(";") ? body.substring(0, body.length() - 1) : body;
-        return "/* fanout " + name.substring(name.indexOf('/') + 1) + " */ " + bare;
     }
 
     /** Returns a resource unchanged, as needed for checksums. */

@@ -76,15 +76,16 @@ public final class PostgresLog implements Log {
     }
 
     private Slab readBatch(ResultSet rows, boolean delayed) throws SQLException {
-        EventRowMapper events = new EventRowMapper(storeContext.codec());
+        EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
+        int dueInColumn = delayed ? rows.findColumn("due_in") : 0;
         List<LogRecord> records = new ArrayList<>();
         Duration dueIn = null;
         while (rows.next()) {
-            long wait = delayed ? rows.getLong(16) : 0;
+            long wait = delayed ? rows.getLong(dueInColumn) : 0;
             if (delayed && !rows.wasNull()) {
                 dueIn = Duration.of(wait, ChronoUnit.MICROS);
             } else {
-                records.add(events.record(rows, 1, rows.getString(14), rows.getLong(15)));
+                records.add(events.record());
             }
         }
         return new Slab(records, Optional.ofNullable(dueIn));
@@ -102,8 +103,8 @@ public final class PostgresLog implements Log {
                         .add(version);
                 try (ResultSet row = statement.executeQuery()) {
                     return row.next()
-                            ? Optional.of(new EventRowMapper(storeContext.codec())
-                                    .record(row, 1, row.getString(14), 0)
+                            ? Optional.of(new EventRowMapper(row, storeContext.codec())
+                                    .record()
                                     .event())
                             : Optional.empty();
                 }

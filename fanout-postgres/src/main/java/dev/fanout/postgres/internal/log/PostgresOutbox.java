@@ -13,7 +13,6 @@ import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Frontier;
 import dev.fanout.spi.Frontier.Range;
 import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Outbox;
 import dev.fanout.spi.StreamPartition;
 import java.sql.Connection;
@@ -133,7 +132,6 @@ public final class PostgresOutbox implements Outbox {
                                 MultiResults.of(statement)
                                         .skip(openingResults + 1)
                                         .rows(),
-                                request,
                                 numbered,
                                 suppressedTenants);
                     }
@@ -171,37 +169,32 @@ public final class PostgresOutbox implements Outbox {
                 .add(request.lease().token());
     }
 
-    private Publication publication(ResultSet rows, Request request, boolean numbered, Set<String> suppressedTenants)
+    private Publication publication(ResultSet rows, boolean numbered, Set<String> suppressedTenants)
             throws SQLException {
-        EventRowMapper events = new EventRowMapper(storeContext.codec());
+        EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
+        int outboxId = rows.findColumn("outbox_id");
+        int stream = rows.findColumn("stream");
+        int partition = rows.findColumn("partition");
+        int deferredTenant = numbered ? rows.findColumn("deferred_tenant") : 0;
         List<Placed> placed = new ArrayList<>();
         long running = 0;
         long next = 0;
         while (rows.next()) {
             if (placed.isEmpty()) {
-                running = rows.getLong(1);
-                next = rows.getLong(2);
+                running = rows.getLong("running");
+                next = rows.getLong("next");
             }
-            long id = rows.getLong(3);
+            long id = rows.getLong(outboxId);
             if (!rows.wasNull()) {
-                long tenantSequence = numbered ? rows.getLong(20) : 0;
-                placed.add(placed(rows, id, events, request.withEvents(), tenantSequence));
+                StreamPartition at = new StreamPartition(rows.getInt(stream), rows.getInt(partition));
+                placed.add(new Placed(id, at, events.position(), events.recordIfComplete()));
                 if (numbered) {
-                    Optional.ofNullable(rows.getString(21)).ifPresent(suppressedTenants::add);
+                    Optional.ofNullable(rows.getString(deferredTenant)).ifPresent(suppressedTenants::add);
                 }
             }
         }
         placed.sort(Comparator.comparingLong(Placed::id));
         return new Publication(placed, running, next);
-    }
-
-    private static Placed placed(ResultSet row, long id, EventRowMapper events, boolean withEvents, long tenantSequence)
-            throws SQLException {
-        StreamPartition at = new StreamPartition(row.getInt(4), row.getInt(5));
-        String payload = withEvents ? row.getString(19) : null;
-        Optional<LogRecord> record =
-                payload == null ? Optional.empty() : Optional.of(events.record(row, 6, payload, tenantSequence));
-        return new Placed(id, at, row.getLong(6), record);
     }
 
     private void prunePeriodically(int lane) {

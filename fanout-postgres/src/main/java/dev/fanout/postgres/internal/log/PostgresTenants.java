@@ -44,13 +44,11 @@ public final class PostgresTenants implements Tenants {
     }
 
     private List<Event> events(ResultSet rows) throws SQLException {
-        EventRowMapper rowsOfPage = new EventRowMapper(storeContext.codec());
+        EventRowMapper mapper = new EventRowMapper(rows, storeContext.codec());
+        int incarnation = rows.findColumn("incarnation");
         List<Event> events = new ArrayList<>();
         while (rows.next()) {
-            events.add(rowsOfPage
-                    .record(rows, 1, rows.getString(14), rows.getLong(15))
-                    .event()
-                    .in(rows.getInt(16)));
+            events.add(mapper.record().event().in(rows.getInt(incarnation)));
         }
         return events;
     }

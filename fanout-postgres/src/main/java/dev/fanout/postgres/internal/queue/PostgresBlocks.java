@@ -46,10 +46,9 @@ record PostgresBlocks(StoreContext storeContext) implements Blocks {
                         .add(after)
                         .add(limit)
                         .add(bytes);
-                EventRowMapper events = new EventRowMapper(storeContext.codec());
-                return MultiResults.of(statement)
-                        .skip(1)
-                        .all(row -> events.record(row, 1, row.getString(14), row.getLong(15)));
+                MultiResults results = MultiResults.of(statement).skip(1);
+                EventRowMapper events = new EventRowMapper(results.rows(), storeContext.codec());
+                return results.all(row -> events.record());
             }
         });
     }

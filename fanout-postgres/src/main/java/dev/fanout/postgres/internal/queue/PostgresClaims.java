@@ -173,11 +173,9 @@ public final class PostgresClaims implements Claims {
         for (int i = 0; i < sequences.length; i++) {
             byEvent.merge(new EventKey(claims.get(i).entityNo(), claims.get(i).version()), sequences[i], Math::max);
         }
-        EventRowMapper events = new EventRowMapper(storeContext.codec());
-        return answers.skip(1).all(row -> {
-            long sequence = byEvent.getOrDefault(new EventKey(row.getLong(3), row.getLong(4)), 0L);
-            return events.record(row, 1, row.getString(14), sequence, incarnation);
-        });
+        EventRowMapper events = new EventRowMapper(answers.skip(1).rows(), storeContext.codec());
+        return answers.all(row -> events.record(
+                byEvent.getOrDefault(new EventKey(events.entityNo(), events.version()), 0L), incarnation));
     }
 
     @Override

@@ -281,7 +281,8 @@ public final class PostgresHistory implements History {
 
     /** Builds a page. The query asks for one row more than the limit, to detect whether more follow. */
     private Page page(ResultSet rows, int limit) throws SQLException {
-        EventRowMapper events = new EventRowMapper(storeContext.codec());
+        EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
+        int foundColumn = rows.findColumn("found");
         List<LogRecord> records = new ArrayList<>();
         long examined = 0;
         long found = 0;
@@ -289,12 +290,10 @@ public final class PostgresHistory implements History {
         long version = 0;
         while (examined < limit && rows.next()) {
             examined++;
-            entity = rows.getLong(3);
-            version = rows.getLong(4);
-            found = rows.getLong(16);
-            if (rows.getBoolean(15)) {
-                records.add(events.record(rows, 1, rows.getString(14), 0));
-            }
+            entity = events.entityNo();
+            version = events.version();
+            found = rows.getLong(foundColumn);
+            events.recordIfComplete().ifPresent(records::add);
         }
         return new Page(records, examined, entity, version, examined < found);
     }

@@ -2,22 +2,19 @@
 -- Parameters: 1 attachment · 2 entity · 3 how many at the most · 4 bytes of payload at the most
 -- Returns the columns of read-log.sql, and whether the event was a replay. The first event comes in any case; the first that would go over the bytes ends the page.
 -- Reads: parked_event by a range of the primary key; event by (entity_no, version) and entity by primary key, once per event · Locks: nothing
-select s.position, (date_part('epoch', s.committed_at) * 1000000)::bigint,
-       s.entity_no, s.version, s.size, s.id, s.type, s.deleted, s.headers::text,
-       (date_part('epoch', s.occurred_at) * 1000000)::bigint,
-       s.tenant, s.entity_type, s.entity_id, s.payload::text, s.tenant_seq, s.replayed
-  from (select l.position, l.committed_at, l.tenant_seq, l.replayed, l.parked_version, e.*,
-               sum(e.size) over (order by l.parked_version rows unbounded preceding) as bytes,
+select e.position, (date_part('epoch', e.committed_at) * 1000000)::bigint as committed_at, e.tenant_seq, e.replayed,
+       ${include:event-columns true}
+  from (select l.position, l.committed_at, l.tenant_seq, l.replayed, l.parked_version, x.*,
+               sum(x.size) over (order by l.parked_version rows unbounded preceding) as bytes,
                row_number() over (order by l.parked_version rows unbounded preceding) as nth
           from (select p.entity_no as parked_entity, p.version as parked_version, p.position, p.committed_at, p.tenant_seq, p.replayed
                   from ${schema}.parked_event p
                  where p.attachment = ? and p.entity_no = ?
                  order by p.version limit ?) l
-         cross join lateral (select v.entity_no, v.version, v.size, v.id, v.type, v.deleted, v.headers, v.occurred_at, v.payload,
-                                    t.tenant, t.type as entity_type, t.id as entity_id
+         cross join lateral (select v.*, t.tenant, t.type as entity_type, t.id as entity_id
                                from ${schema}.event v
                                join ${schema}.entity t on t.no = v.entity_no
                               where v.entity_no = l.parked_entity and v.version = l.parked_version
-                             offset 0) e) s
- where s.bytes <= ? or s.nth = 1
- order by s.version
+                             offset 0) x) e
+ where e.bytes <= ? or e.nth = 1
+ order by e.version

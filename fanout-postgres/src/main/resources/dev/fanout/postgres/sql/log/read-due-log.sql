@@ -9,14 +9,12 @@
 with clock as materialized (
     select pg_catalog.clock_timestamp() - ?::bigint * interval '1 microsecond' as published
 )
-select s.position, (date_part('epoch', s.committed_at) * 1000000)::bigint,
-       s.entity_no, s.version, s.size, s.id, s.type, s.deleted, s.headers::text,
-       (date_part('epoch', s.occurred_at) * 1000000)::bigint,
-       s.tenant, s.entity_type, s.entity_id, s.payload::text, s.tenant_seq,
-       case when not s.is_due then
-           pg_catalog.ceil(extract(epoch from s.committed_at - (select k.published from clock k)) * 1000000)::bigint end as due_in
-  from (select l.position, l.committed_at, l.tenant_seq, l.is_due, e.*,
-               coalesce(sum(e.size) over (order by l.position rows unbounded preceding), 0) as bytes,
+select e.position, (date_part('epoch', e.committed_at) * 1000000)::bigint as committed_at, e.tenant_seq,
+       ${include:event-columns true},
+       case when not e.is_due then
+           pg_catalog.ceil(extract(epoch from e.committed_at - (select k.published from clock k)) * 1000000)::bigint end as due_in
+  from (select l.position, l.committed_at, l.tenant_seq, l.is_due, x.*,
+               coalesce(sum(x.size) over (order by l.position rows unbounded preceding), 0) as bytes,
                row_number() over (order by l.position rows unbounded preceding) as nth
           from (select g.position, g.committed_at, g.event_seq, g.tenant_seq,
                        g.committed_at <= (select k.published from clock k) as is_due
@@ -28,12 +26,11 @@ select s.position, (date_part('epoch', s.committed_at) * 1000000)::bigint,
                          cross join lateral (select h.committed_at from ${schema}.log h
                                               where h.stream = ? and h.partition = ? and h.position >= ?
                                               order by h.position limit 1) f)) l
-          left join lateral (select v.entity_no, v.version, v.size, v.id, v.type, v.deleted, v.headers, v.occurred_at, v.payload,
-                                    t.tenant, t.type as entity_type, t.id as entity_id
+          left join lateral (select v.*, t.tenant, t.type as entity_type, t.id as entity_id
                                from ${schema}.event v
                               cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = v.entity_no limit 1) t
                               where v.seq = l.event_seq and l.is_due
-                             offset 0) e on true) s
- where (s.bytes <= ? or s.nth = 1 or (s.nth = 2 and not s.is_due))
-   and (s.nth <= ? or not s.is_due)
- order by s.position
+                             offset 0) x on true) e
+ where (e.bytes <= ? or e.nth = 1 or (e.nth = 2 and not e.is_due))
+   and (e.nth <= ? or not e.is_due)
+ order by e.position

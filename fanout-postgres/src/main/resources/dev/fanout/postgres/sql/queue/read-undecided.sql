@@ -2,14 +2,15 @@
 -- Parameters: 1 instance · 2 entity · 3 the version to start after · 4 limit · 5 payload byte limit
 -- Returns the columns of read-log.sql; committed_at is 0. The first event is always returned.
 -- Reads: queue_undecided by a range of the primary key; event and entity by one probe per event · Locks: nothing
-select s.position, 0::bigint, s.entity_no, s.version, s.size, s.id, s.type, s.deleted, s.headers::text,
-       (date_part('epoch', s.occurred_at) * 1000000)::bigint, t.tenant, t.type, t.id, s.payload::text, s.tenant_seq
-  from (select u.position, u.tenant_seq, e.*, sum(e.size) over w as bytes, row_number() over w as nth
+select e.position, 0::bigint as committed_at, e.tenant_seq,
+       ${include:event-columns true}
+  from (select u.position, u.tenant_seq, x.*, sum(x.size) over w as bytes, row_number() over w as nth
           from (select * from ${schema}.queue_undecided n
                  where n.instance = ? and n.entity_no = ? and n.version > ?
                  order by n.version limit ?) u
-         cross join lateral (select * from ${schema}.event v where v.entity_no = u.entity_no and v.version = u.version offset 0) e
-        window w as (order by u.version rows unbounded preceding)) s
- cross join lateral (select y.tenant, y.type, y.id from ${schema}.entity y where y.no = s.entity_no offset 0) t
- where s.bytes <= ? or s.nth = 1
- order by s.version
+         cross join lateral (select * from ${schema}.event v where v.entity_no = u.entity_no and v.version = u.version offset 0) x
+        window w as (order by u.version rows unbounded preceding)) e
+ cross join lateral (select y.tenant, y.type as entity_type, y.id as entity_id
+                       from ${schema}.entity y where y.no = e.entity_no offset 0) t
+ where e.bytes <= ? or e.nth = 1
+ order by e.version

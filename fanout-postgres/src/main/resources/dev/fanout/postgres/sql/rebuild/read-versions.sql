@@ -1,27 +1,24 @@
 -- Reads events of the given entities by (entity, version). One snapshot shows a prefix of each entity's versions.
 -- Parameters: 1 stream · 2 entity numbers, ascending (bigint[]) · 3 version of the first entity to start after · 4 limit · 5 as 4
 --   · 6 byte limit for payloads and headers
--- Returns the columns of read-log.sql (position and publication time are 0), whether the event was appended to the stream (if
---   not, without payload), and the row count before the byte limit. The first event is always returned.
+-- Returns the columns of read-log.sql (position and publication time are 0; no payload if the event was not appended to the
+--   stream), and found, the row count before the byte limit. The first event is always returned.
 -- Reads: entity by primary key, event by a range of (entity, version), for each entity · Locks: nothing
 -- MUST NOT page by seq: if v1 is uncommitted when its page is read and v2 is on the next page, the gate would drop v1
 -- permanently.
 -- The per-entity limit avoids reading a long history in full for every page.
-select 0::bigint, 0::bigint,
-       s.entity_no, s.version, s.size, s.id, s.type, s.deleted, s.headers::text,
-       (date_part('epoch', s.occurred_at) * 1000000)::bigint,
-       s.tenant, s.entity_type, s.entity_id, case when s.appended then s.payload::text end, s.appended, s.found
-  from (select e.*,
-               sum(e.size) over (order by e.entity_no, e.version rows unbounded preceding) as bytes,
-               row_number() over (order by e.entity_no, e.version rows unbounded preceding) as nth,
+select 0::bigint as position, 0::bigint as committed_at, 0::bigint as tenant_seq,
+       ${include:event-columns e.appended}, e.found
+  from (select x.*,
+               sum(x.size) over (order by x.entity_no, x.version rows unbounded preceding) as bytes,
+               row_number() over (order by x.entity_no, x.version rows unbounded preceding) as nth,
                count(*) over () as found
           from (select v.*, v.streams @> array[?::integer] as appended, t.tenant, t.type as entity_type, t.id as entity_id
                   from unnest(?::bigint[]) with ordinality n (no, nth)
                  cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = n.no limit 1) t
-                 cross join lateral (select h.entity_no, h.version, h.size, h.id, h.type, h.deleted, h.headers, h.occurred_at, h.payload, h.streams
-                                       from ${schema}.event h
+                 cross join lateral (select * from ${schema}.event h
                                       where h.entity_no = n.no and h.version > case n.nth when 1 then ?::bigint else 0 end
                                       order by h.version limit ?) v
-                 order by v.entity_no, v.version limit ?) e) s
- where s.bytes <= ? or s.nth = 1
- order by s.entity_no, s.version
+                 order by v.entity_no, v.version limit ?) x) e
+ where e.bytes <= ? or e.nth = 1
+ order by e.entity_no, e.version

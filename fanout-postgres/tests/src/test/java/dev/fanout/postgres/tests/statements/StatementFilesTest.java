@@ -163,7 +163,7 @@ class StatementFilesTest {
                         () -> assertThat(STATEMENTS.get(name))
                                 .startsWith(tag(name))
                                 .doesNotContain("--")
-                                .doesNotContain("${schema}")
+                                .doesNotContain("${schema}", "${include", "${argument}")
                                 .doesNotEndWith(";")));
     }
 
@@ -311,6 +311,8 @@ class StatementFilesTest {
     private static Map<String, String> texts(Path folder) throws IOException {
         try (Stream<Path> files = Files.walk(folder)) {
             return files.filter(Files::isRegularFile)
+                    // A fragment is planned as part of the statements that include it.
+                    .filter(file -> !file.getParent().endsWith("fragment"))
                     .collect(Collectors.toMap(
                             file -> folder.relativize(file)
                                     .toString()

@@ -1,0 +1,35 @@
+-- The common table expressions of both publish statements: removes a lane's visible rows from the outbox, assigns their
+-- log positions (placed), and reads the snapshot's bounds (seen). Takes parameters 1 to 8 of publish.sql.
+-- The delete uses the ctids of the selected rows. That needs no second index search, is not slowed by dead rows (a join grew
+-- from 54 to 259 ms under 240,000), and has only one possible plan (a range read the whole backlog each time where statistics
+-- said that there was none). A ctid cannot change meanwhile: outbox rows are never updated.
+-- committed_at never decreases within a partition: it is at least that of the last record. Positions follow ids, which follow versions within an entity.
+picked as materialized (
+    select p.ctid
+      from ((select o.ctid, o.id from ${schema}.outbox o where o.lane = ? and o.id > ? order by o.id limit ?)
+            union all
+            (select l.ctid, l.id
+               from unnest(?::bigint[], ?::bigint[]) r (low, high)
+              cross join lateral (select o.ctid, o.id from ${schema}.outbox o
+                                   where o.lane = ? and o.id between r.low and r.high order by o.id limit ?) l)) p
+     order by p.id limit ?
+), taken as (
+    delete from ${schema}.outbox o
+     where o.ctid = any (array(select p.ctid from picked p))
+    returning o.id, o.event_seq, o.stream, o.partition
+), head as materialized (
+    select d.stream, d.partition, coalesce(h.position, -1) as position, h.committed_at
+      from (select distinct t.stream, t.partition from taken t) d
+      left join lateral (select l.position, l.committed_at from ${schema}.log l
+                          where l.stream = d.stream and l.partition = d.partition
+                          order by l.position desc limit 1) h on true
+), placed as materialized (
+    select t.id, t.event_seq, t.stream, t.partition,
+           h.position + row_number() over (partition by t.stream, t.partition order by t.id) as position,
+           greatest(h.committed_at, (select pg_catalog.clock_timestamp())) as committed_at
+      from taken t
+      join head h on h.stream = t.stream and h.partition = t.partition
+), seen as materialized (
+    select pg_catalog.pg_snapshot_xmin(pg_catalog.pg_current_snapshot())::text::bigint as running,
+           pg_catalog.pg_snapshot_xmax(pg_catalog.pg_current_snapshot())::text::bigint as xmax
+)
