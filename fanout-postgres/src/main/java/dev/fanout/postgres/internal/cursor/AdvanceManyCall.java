@@ -28,7 +28,7 @@ final class AdvanceManyCall {
     enum Verdict {
         WRITTEN,
         FENCED,
-        FORGOTTEN
+        COMMITS_LOST
     }
 
     /** Whether to wait for locks indefinitely or only briefly. */
@@ -65,7 +65,7 @@ final class AdvanceManyCall {
     static List<Verdict> verdicts(ResultSet rows) throws SQLException {
         List<Verdict> verdicts = new ArrayList<>();
         while (rows.next()) {
-            Verdict refused = rows.getBoolean(1) ? Verdict.FORGOTTEN : Verdict.FENCED;
+            Verdict refused = rows.getBoolean(1) ? Verdict.COMMITS_LOST : Verdict.FENCED;
             verdicts.add(rows.getBoolean(2) ? Verdict.WRITTEN : refused);
         }
         return verdicts;

@@ -99,12 +99,12 @@ public final class PostgresParked implements Parked {
     }
 
     @Override
-    public long request(Attachment attachment, Optional<EntityRef> entity, Wish wish) {
+    public long request(Attachment attachment, Optional<EntityRef> entity, Wish action) {
         return sessions.<Long, RuntimeException>transaction("requesting a requeue or discard", connection -> {
             try (PreparedStatement begin = connection.prepareStatement(statements.get("jdbc/begin-open"))) {
                 begin.execute();
             }
-            long requested = storeRequest(connection, attachment, entity.orElse(null), wish);
+            long requested = storeRequest(connection, attachment, entity.orElse(null), action);
             if (requested > 0) {
                 notifyOwners(connection);
             }
@@ -112,7 +112,7 @@ public final class PostgresParked implements Parked {
         });
     }
 
-    private long storeRequest(Connection connection, Attachment attachment, @Nullable EntityRef entity, Wish wish)
+    private long storeRequest(Connection connection, Attachment attachment, @Nullable EntityRef entity, Wish action)
             throws SQLException {
         try (PreparedStatement statement =
                 connection.prepareStatement(statements.get("cursor/request-parked-action"))) {
@@ -122,7 +122,7 @@ public final class PostgresParked implements Parked {
                     .add(entity == null ? null : entity.id())
                     .add(attachment.no())
                     .add(entity == null)
-                    .add(wish.name());
+                    .add(action.name());
             return MultiResults.of(statement).number();
         }
     }

@@ -105,8 +105,8 @@ final class ConnectionSource {
         if (visible ? state(connection) == TransactionState.IDLE : autoCommit) {
             return;
         }
-        boolean foreign = visible && (shared || autoCommit || autoCommitByDefault);
-        if (foreign || hasWritten(connection)) {
+        boolean inApplicationTransaction = visible && (shared || autoCommit || autoCommitByDefault);
+        if (inApplicationTransaction || hasWritten(connection)) {
             throw new FanoutException("the DataSource (" + pool.getClass().getName()
                     + ") returns only a connection that is inside a transaction of the application, and fanout will not"
                     + " commit or roll back that transaction: make this call outside the transaction, or give"

@@ -16,14 +16,14 @@ import java.sql.SQLException;
  * SQLStates to exceptions. An owner that stalls after sending holds no locks.
  *
  * <p>An implicit transaction uses the session's defaults. If these are read-only or not READ COMMITTED, {@code
- * begin-step.sql} fails before anything is written. That step and all later ones then use an explicit transaction,
+ * begin-step.sql} fails before anything is written. That pipeline and all later ones then use an explicit transaction,
  * which costs a second round trip.
  */
 public final class PipelinedTransactions {
 
     /** The statements of one transaction. */
     @FunctionalInterface
-    public interface Step<R> {
+    public interface Pipeline<R> {
 
         /**
          * Sends the statements and reads their results.
@@ -41,28 +41,28 @@ public final class PipelinedTransactions {
         this.sessions = sessions;
     }
 
-    public <R> R run(String what, Lease lease, Step<R> step) {
+    public <R> R run(String what, Lease lease, Pipeline<R> pipeline) {
         return run(
                 what,
                 (connection, opening, openingResults) ->
-                        translateFailures(lease, () -> step.on(connection, opening, openingResults)));
+                        translateFailures(lease, () -> pipeline.on(connection, opening, openingResults)));
     }
 
-    /** Runs a step that needs no lease. */
-    public <R> R run(String what, Step<R> step) {
+    /** Runs a pipeline that needs no lease. */
+    public <R> R run(String what, Pipeline<R> pipeline) {
         if (!explicit) {
             try {
-                return sessions.autocommit(what, connection -> implicit(step, connection));
+                return sessions.autocommit(what, connection -> implicit(pipeline, connection));
             } catch (UnsuitableDefaults refused) {
                 explicit = true;
             }
         }
-        return sessions.transaction(what, connection -> step.on(connection, "jdbc/begin-engine", 2));
+        return sessions.transaction(what, connection -> pipeline.on(connection, "jdbc/begin-engine", 2));
     }
 
-    private static <R> R implicit(Step<R> step, Connection connection) throws SQLException {
+    private static <R> R implicit(Pipeline<R> pipeline, Connection connection) throws SQLException {
         try {
-            return step.on(connection, "jdbc/begin-step", 1);
+            return pipeline.on(connection, "jdbc/begin-step", 1);
         } catch (SQLException e) {
             if (SqlFailures.unsuitableDefaults(e)) {
                 throw new UnsuitableDefaults(e);
@@ -71,9 +71,9 @@ public final class PipelinedTransactions {
         }
     }
 
-    private static <R> R translateFailures(Lease lease, SqlCall<R> step) throws SQLException {
+    private static <R> R translateFailures(Lease lease, SqlCall<R> pipeline) throws SQLException {
         try {
-            return step.call();
+            return pipeline.call();
         } catch (SQLException e) {
             if (SqlFailures.fenced(e)) {
                 throw new FencedException(lease);

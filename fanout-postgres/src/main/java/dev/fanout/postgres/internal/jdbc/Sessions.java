@@ -28,7 +28,7 @@ public final class Sessions {
     private final ConnectionSource source;
     private final Supplier<Duration> networkTimeout;
 
-    /** Creates the sessions. {@code answer} supplies the network timeout for the engine's statements. */
+    /** Creates the sessions. {@code networkTimeout} supplies the network timeout for the engine's statements. */
     public Sessions(DataSource pool, Statements statements, Supplier<Duration> networkTimeout) {
         this.source = new ConnectionSource(pool, statements);
         this.networkTimeout = networkTimeout;

@@ -64,17 +64,17 @@ record PostgresBlocks(StoreContext storeContext) implements Blocks {
     }
 
     @Override
-    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish wish) {
+    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish action) {
         return storeContext.sessions().<Long, RuntimeException>transaction("unparking entities", connection -> {
             try (PreparedStatement statement = prepare(connection, "jdbc/begin-open", "queue/lock-instance")) {
                 Parameters.of(statement).add(queue).add(tenant).add(id);
                 List<Long> locked = MultiResults.of(statement).skip(1).all(row -> row.getLong(1));
-                return locked.isEmpty() ? 0 : unpark(connection, locked.get(0), entity, wish);
+                return locked.isEmpty() ? 0 : unpark(connection, locked.get(0), entity, action);
             }
         });
     }
 
-    private long unpark(Connection connection, long instance, Optional<EntityRef> entity, Wish wish)
+    private long unpark(Connection connection, long instance, Optional<EntityRef> entity, Wish action)
             throws SQLException {
         try (PreparedStatement statement = prepare(connection, "queue/unpark-blocks")) {
             Parameters.of(statement)
@@ -82,7 +82,7 @@ record PostgresBlocks(StoreContext storeContext) implements Blocks {
                     .add(entity.map(EntityRef::tenant).orElse(null))
                     .add(entity.map(EntityRef::type).orElse(null))
                     .add(entity.map(EntityRef::id).orElse(null))
-                    .add(wish == Wish.DISCARD);
+                    .add(action == Wish.DISCARD);
             return MultiResults.of(statement).number();
         }
     }

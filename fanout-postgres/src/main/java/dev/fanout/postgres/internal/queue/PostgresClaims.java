@@ -86,42 +86,42 @@ public final class PostgresClaims implements Claims {
     }
 
     @Override
-    public List<Claim> claimPlain(List<Long> lines, int most, Duration lease) {
-        return transactions.run("claiming items", (connection, opening, answers) -> {
+    public List<Claim> claimPlain(List<Long> instances, int most, Duration lease) {
+        return transactions.run("claiming items", (connection, opening, openingResults) -> {
             String sql = statements.chain(opening, "queue/claim-in-bulk", "queue/read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(storeContext.idleTimeout())
                         .add(most)
-                        .add(numbers(lines, Long::longValue))
+                        .add(numbers(instances, Long::longValue))
                         .add(most)
                         .add(EventRowMapper.micros(lease));
-                return readWithStamp(MultiResults.of(statement).skip(answers), PostgresClaims::claim);
+                return readWithStamp(MultiResults.of(statement).skip(openingResults), PostgresClaims::claim);
             }
         });
     }
 
     @Override
-    public List<Claim> claim(List<Long> lines, int most, Duration lease, int attempts) {
-        return transactions.run("claiming items", (connection, opening, answers) -> {
+    public List<Claim> claim(List<Long> instances, int most, Duration lease, int attempts) {
+        return transactions.run("claiming items", (connection, opening, openingResults) -> {
             String sql =
                     statements.chain(opening, "jdbc/commit-durably", "queue/claim-singly", "queue/read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(storeContext.idleTimeout())
-                        .add(numbers(lines, Long::longValue))
+                        .add(numbers(instances, Long::longValue))
                         .add(most)
                         .add(EventRowMapper.micros(lease))
                         .add(attempts);
-                return readWithStamp(MultiResults.of(statement).skip(answers + 1), PostgresClaims::claim);
+                return readWithStamp(MultiResults.of(statement).skip(openingResults + 1), PostgresClaims::claim);
             }
         });
     }
 
     /** Reads the current result, then the data stamp that follows it. */
-    private <R> List<R> readWithStamp(MultiResults answers, RowReader<R> rowReader) throws SQLException {
-        List<R> rows = all(answers.rows(), rowReader);
-        String now = answers.skip(1).all(row -> row.getString(1)).get(0);
+    private <R> List<R> readWithStamp(MultiResults results, RowReader<R> rowReader) throws SQLException {
+        List<R> rows = all(results.rows(), rowReader);
+        String now = results.skip(1).all(row -> row.getString(1)).get(0);
         synchronized (stampLock) {
             if (!stamp.isEmpty() && !stamp.equals(now)) {
                 generation++;
@@ -164,8 +164,8 @@ public final class PostgresClaims implements Claims {
 
     private record EventKey(long entityNo, long version) {}
 
-    private List<LogRecord> events(List<Claim> claims, MultiResults answers) throws SQLException {
-        ResultSet numbers = answers.rows();
+    private List<LogRecord> events(List<Claim> claims, MultiResults results) throws SQLException {
+        ResultSet numbers = results.rows();
         numbers.next();
         int incarnation = numbers.getInt(1);
         Long[] sequences = (Long[]) numbers.getArray(2).getArray();
@@ -173,8 +173,8 @@ public final class PostgresClaims implements Claims {
         for (int i = 0; i < sequences.length; i++) {
             byEvent.merge(new EventKey(claims.get(i).entityNo(), claims.get(i).version()), sequences[i], Math::max);
         }
-        EventRowMapper events = new EventRowMapper(answers.skip(1).rows(), storeContext.codec());
-        return answers.all(row -> events.record(
+        EventRowMapper events = new EventRowMapper(results.skip(1).rows(), storeContext.codec());
+        return results.all(row -> events.record(
                 byEvent.getOrDefault(new EventKey(events.entityNo(), events.version()), 0L), incarnation));
     }
 
@@ -189,24 +189,24 @@ public final class PostgresClaims implements Claims {
 
     /** Acknowledges bulk-claimed items, and returns the claims that were not found in their instance queues. */
     private List<Claim> acknowledgeBulkClaims(List<Claim> claims) {
-        Map<Long, List<Claim>> lines = claims.stream().collect(Collectors.groupingBy(Claim::line));
-        long[] instances = new long[lines.size()];
-        int[] firsts = new int[lines.size()];
-        int[] lasts = new int[lines.size()];
-        long[] newest = new long[lines.size()];
+        Map<Long, List<Claim>> byInstance = claims.stream().collect(Collectors.groupingBy(Claim::line));
+        long[] instances = new long[byInstance.size()];
+        int[] firsts = new int[byInstance.size()];
+        int[] lasts = new int[byInstance.size()];
+        long[] newest = new long[byInstance.size()];
         long[] items = new long[claims.size()];
-        int line = 0;
+        int index = 0;
         int item = 0;
-        for (Map.Entry<Long, List<Claim>> one : lines.entrySet()) {
-            instances[line] = one.getKey();
-            firsts[line] = item + 1;
+        for (Map.Entry<Long, List<Claim>> one : byInstance.entrySet()) {
+            instances[index] = one.getKey();
+            firsts[index] = item + 1;
             for (Claim claim : one.getValue()) {
                 items[item++] = claim.no();
-                newest[line] = Math.max(newest[line], claim.asOf());
+                newest[index] = Math.max(newest[index], claim.asOf());
             }
-            lasts[line++] = item;
+            lasts[index++] = item;
         }
-        return transactions.run("acknowledging items", (connection, opening, answers) -> {
+        return transactions.run("acknowledging items", (connection, opening, openingResults) -> {
             String sql = statements.chain(opening, "jdbc/commit-durably", "queue/acknowledge-items");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
@@ -218,13 +218,14 @@ public final class PostgresClaims implements Claims {
                         .add(items)
                         .add(items.length);
                 return notFound(
-                        claims, MultiResults.of(statement).skip(answers + 1).rows());
+                        claims,
+                        MultiResults.of(statement).skip(openingResults + 1).rows());
             }
         });
     }
 
-    private static List<Claim> notFound(List<Claim> claims, ResultSet answer) throws SQLException {
-        try (ResultSet row = answer) {
+    private static List<Claim> notFound(List<Claim> claims, ResultSet result) throws SQLException {
+        try (ResultSet row = result) {
             row.next();
             Array some = row.getArray(1);
             if (some == null) {
@@ -236,12 +237,13 @@ public final class PostgresClaims implements Claims {
     }
 
     private List<Claim> settleHeld(List<Claim> claims) {
-        return transactions.run("acknowledging items", (connection, opening, answers) -> {
+        return transactions.run("acknowledging items", (connection, opening, openingResults) -> {
             String sql = statements.chain(opening, "jdbc/commit-durably", "queue/settle-held");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 items(Parameters.of(statement).add(storeContext.idleTimeout()), claims);
                 return claimsAtIndexes(
-                        claims, MultiResults.of(statement).skip(answers + 1).rows());
+                        claims,
+                        MultiResults.of(statement).skip(openingResults + 1).rows());
             }
         });
     }
@@ -249,9 +251,9 @@ public final class PostgresClaims implements Claims {
     @Override
     public List<Claim> hold(List<Claim> claims, Holding how) {
         if (!how.inFlight()) {
-            return transactions.run("returning items to the queue", holdStep(claims, how, "jdbc/commit-durably"));
+            return transactions.run("returning items to the queue", holdPipeline(claims, how, "jdbc/commit-durably"));
         }
-        PipelinedTransactions.Step<List<Claim>> renewal = holdStep(claims, how, "queue/commit-locally");
+        PipelinedTransactions.Pipeline<List<Claim>> renewal = holdPipeline(claims, how, "queue/commit-locally");
         if (!renewals.tryOpen()) {
             return transactions.run(RENEWING, renewal);
         }
@@ -263,8 +265,8 @@ public final class PostgresClaims implements Claims {
         });
     }
 
-    private PipelinedTransactions.Step<List<Claim>> holdStep(List<Claim> claims, Holding how, String commit) {
-        return (connection, opening, answers) -> {
+    private PipelinedTransactions.Pipeline<List<Claim>> holdPipeline(List<Claim> claims, Holding how, String commit) {
+        return (connection, opening, openingResults) -> {
             String sql = statements.chain(opening, commit, "queue/hold-items");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 items(Parameters.of(statement).add(storeContext.idleTimeout()), claims)
@@ -274,7 +276,8 @@ public final class PostgresClaims implements Claims {
                         .add(how.failed() ? how.attempts() : Integer.MAX_VALUE)
                         .addCause(how.cause());
                 return claimsAtIndexes(
-                        claims, MultiResults.of(statement).skip(answers + 1).rows());
+                        claims,
+                        MultiResults.of(statement).skip(openingResults + 1).rows());
             }
         };
     }
@@ -298,11 +301,11 @@ public final class PostgresClaims implements Claims {
     }
 
     @Override
-    public List<Dead> dead(Collection<Long> lines, int limit) {
+    public List<Dead> dead(Collection<Long> instances, int limit) {
         return sessions.autocommit("listing dead items", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "queue/list-dead", "queue/read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                Parameters.of(statement).add(limit).add(numbers(List.copyOf(lines), Long::longValue));
+                Parameters.of(statement).add(limit).add(numbers(List.copyOf(instances), Long::longValue));
                 return readWithStamp(MultiResults.of(statement).skip(1), PostgresClaims::dead);
             }
         });
@@ -315,11 +318,11 @@ public final class PostgresClaims implements Claims {
     }
 
     @Override
-    public long requeue(long line, Optional<List<Long>> items) {
+    public long requeue(long instance, Optional<List<Long>> items) {
         return sessions.autocommit("requeueing dead items", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/requeue-dead"))) {
                 Parameters.of(statement)
-                        .add(line)
+                        .add(instance)
                         .add(items.isEmpty())
                         .add(numbers(items.orElse(List.of()), Long::longValue));
                 return MultiResults.of(statement).number();
@@ -364,8 +367,8 @@ public final class PostgresClaims implements Claims {
         R of(ResultSet row) throws SQLException;
     }
 
-    private static <R> List<R> all(ResultSet answer, RowReader<R> rowReader) throws SQLException {
-        try (ResultSet rows = answer) {
+    private static <R> List<R> all(ResultSet result, RowReader<R> rowReader) throws SQLException {
+        try (ResultSet rows = result) {
             List<R> all = new ArrayList<>();
             while (rows.next()) {
                 all.add(rowReader.of(rows));

@@ -242,7 +242,7 @@ final class RebuildTransitions {
             return checkLeaseOnly(lease);
         }
         String channel = storeContext.channelNames().released();
-        String copy = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
+        String generationName = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
         try {
             return sessions.<Boolean, AbortTransition>transaction(
                     "switching the generation of " + rebuild.child(), connection -> {
@@ -253,7 +253,7 @@ final class RebuildTransitions {
                         }
                         update(connection, "topology/raise-tokens", rebuild.child());
                         catchUp(connection, rebuild);
-                        update(connection, "topology/raise-tokens", copy);
+                        update(connection, "topology/raise-tokens", generationName);
                         update(connection, "rebuild/renew-parked", rebuild.no());
                         if (!rebuild.effects()) {
                             linkPredecessor(connection, serving, rebuild.attachment());
@@ -286,7 +286,7 @@ final class RebuildTransitions {
     /** Ends a drill, and stops deliveries to its generation. */
     boolean endDrill(Lease lease, Rebuilding rebuild) {
         String channel = storeContext.channelNames().released();
-        String copy = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
+        String generationName = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
         try {
             return sessions.<Boolean, AbortTransition>transaction(
                     "ending the drill of " + rebuild.child(), connection -> {
@@ -295,8 +295,8 @@ final class RebuildTransitions {
                         if (!endComparison(connection, rebuild)) {
                             throw new AbortTransition();
                         }
-                        update(connection, "topology/raise-tokens", copy);
-                        update(connection, "topology/remove-generation", copy);
+                        update(connection, "topology/raise-tokens", generationName);
+                        update(connection, "topology/remove-generation", generationName);
                         checkLease(connection, lease);
                         update(connection, "topology/notify-released", channel);
                         return true;

@@ -161,10 +161,10 @@ public final class AttachStatements {
                 if (!row.next()) {
                     return false;
                 }
-                String copy = row.getString(1);
-                if (copy != null) {
-                    update(connection, "topology/raise-tokens", copy);
-                    update(connection, "topology/remove-generation", copy);
+                String generationName = row.getString(1);
+                if (generationName != null) {
+                    update(connection, "topology/raise-tokens", generationName);
+                    update(connection, "topology/remove-generation", generationName);
                 }
                 return true;
             }

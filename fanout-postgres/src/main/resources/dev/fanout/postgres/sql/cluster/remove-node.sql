@@ -3,7 +3,7 @@
 -- Writes: node by primary key, lease (small) · Locks: those rows. Leases that are locked just now are left as they are: a stalled
 -- transaction must not hold up a removal, and a lease whose node is gone counts as free.
 -- The commit does not wait for a synchronous standby, whose absence must not cost a node its leases or delay a handover.
-with gone as (
+with deleted as (
     delete from ${schema}.node where id = ? returning id
 ), owned as (
     select l.resource from ${schema}.lease l where l.node = ? for update skip locked
@@ -11,4 +11,4 @@ with gone as (
     update ${schema}.lease l set node = null from owned o where l.resource = o.resource returning l.resource
 )
 select pg_catalog.pg_notify(?, ''), pg_catalog.set_config('synchronous_commit', 'local', true)
-  from (select count(*) from gone) g cross join (select count(*) from freed) f
+  from (select count(*) from deleted) g cross join (select count(*) from freed) f

@@ -25,7 +25,7 @@
 -- missing row followed by later ones was removed by retention after it was read, which is no loss.
 -- An existing gate version is no error: a gate read before a lost commit may be written again. Superseded rows are
 -- removed by key and ctid, because a range scan would reread all dead rows that an old snapshot retains.
-with step as materialized (
+with checkpoint as materialized (
     select s.*
       from unnest(?::integer[], ?::text[], ?::text[], ?::bigint[], ?::bigint[], ?::integer[], ?::integer[], ?::bigint[], ?::bigint[],
                   ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[],
@@ -35,7 +35,7 @@ with step as materialized (
               from_step, from_position, last_position, last_at, last_event, ord)
 ), owned as materialized (
     select s.ord
-      from step s
+      from checkpoint s
       join ${schema}.lease l on l.resource = s.resource and l.node = s.node and l.token = s.token
       join ${schema}.attachment a on a.no = s.attachment and a.epoch = s.epoch and a.detached_at is null
      order by l.resource collate "C"
@@ -46,7 +46,7 @@ with step as materialized (
     select s.attachment, s.partition, s.step, s.position, coalesce(h.anchor, 0),
            s.applied, s.gated, s.skipped, s.filtered, s.parked, s.discarded, s.lost
       from owned o
-      join step s on s.ord = o.ord
+      join checkpoint s on s.ord = o.ord
       left join lateral (select c.step, c.position, c.anchor from ${schema}.cursor c
                           where c.attachment = s.attachment and c.partition = s.partition
                           order by c.step desc limit 1) h on true
@@ -64,8 +64,8 @@ with step as materialized (
 ), written as materialized (
     select s.ord, s.attachment, s.partition, s.from_step
       from added d
-      join step s on s.attachment = d.attachment and s.partition = d.partition and s.step = d.step
-), left_behind as (
+      join checkpoint s on s.attachment = d.attachment and s.partition = d.partition and s.step = d.step
+), superseded as (
     delete from ${schema}.cursor c
      where c.ctid = any (array(
            select p.ctid
@@ -88,7 +88,7 @@ with step as materialized (
                                  where o.attachment = w.attachment and o.entity_no = n.entity_no and o.version = n.version limit 1) p))
 )
 select o.ord is not null, w.ord is not null
-  from step s
+  from checkpoint s
   left join owned o on o.ord = s.ord
   left join written w on w.ord = s.ord
  order by s.ord

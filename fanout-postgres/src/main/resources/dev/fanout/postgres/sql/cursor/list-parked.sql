@@ -1,5 +1,5 @@
 -- Lists a child's parked entities, oldest first, each with its number of parked events.
--- Parameters: 1 attachment · 2 how many at the most
+-- Parameters: 1 attachment · 2 limit
 -- Reads: parked_entity (those of the child), entity and event by their keys; parked_event, a range of the primary key per entity listed
 -- Locks: nothing · For operators, not for frequent calls.
 select t.tenant, t.type, t.id, b.version, e.id, b.cause, b.attempts,

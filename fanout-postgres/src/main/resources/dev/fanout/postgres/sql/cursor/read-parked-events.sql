@@ -1,6 +1,6 @@
 -- Reads parked events of an entity in version order, in one snapshot.
--- Parameters: 1 attachment · 2 entity · 3 how many at the most · 4 bytes of payload at the most
--- Returns the columns of read-log.sql, and whether the event was a replay. The first event comes in any case; the first that would go over the bytes ends the page.
+-- Parameters: 1 attachment · 2 entity · 3 limit · 4 payload byte limit
+-- Returns the columns of read-log.sql, and whether the event was a replay. The first event is always returned; the first that would exceed the byte limit ends the page.
 -- Reads: parked_event by a range of the primary key; event by (entity_no, version) and entity by primary key, once per event · Locks: nothing
 select e.position, (date_part('epoch', e.committed_at) * 1000000)::bigint as committed_at, e.tenant_seq, e.replayed,
        ${include:event-columns true}

@@ -1,5 +1,5 @@
 -- Reads the requeue and discard requests of a child's partition, oldest first.
--- Parameters: 1 attachment · 2 partition · 3 how many at the most
+-- Parameters: 1 attachment · 2 partition · 3 limit
 -- Reads: parked_entity by parked_entity_wish, which holds only open requests; entity by primary key · Locks: nothing
 select b.entity_no, t.tenant, t.type, t.id, b.wish, b.wish_up_to, b.asks
   from ${schema}.parked_entity b

@@ -1,5 +1,5 @@
 -- Removes old rows of a lane's frontier, all but the newest.
--- Parameters: 1 lane · 2 lane · 3 how many at the most · 4 lane
+-- Parameters: 1 lane · 2 lane · 3 limit · 4 lane
 -- Writes: frontier by primary key · Locks: the rows deleted, which no other statement touches
 delete from ${schema}.frontier f
  where f.lane = ?

@@ -1,6 +1,6 @@
 -- Reads a batch like read-log.sql, but only records whose delay has elapsed.
--- Parameters: 1 delay in microseconds · 2 stream · 3 partition · 4 first position · 5 how many at the most · 6 stream · 7 partition
---   · 8 first position · 9 bytes of payload at the most · 10 how many at the most
+-- Parameters: 1 delay in microseconds · 2 stream · 3 partition · 4 first position · 5 limit · 6 stream · 7 partition
+--   · 8 first position · 9 payload byte limit · 10 limit
 -- Returns the columns of read-log.sql, and due_in (microseconds, rounded up): null for a record that is due. The first that is not due,
 --   if it is right behind those returned, comes last, with its position and due_in alone.
 -- Reads: as read-log.sql; if the first record is not due, that one row of log and nothing else, however many are pending · Locks: nothing

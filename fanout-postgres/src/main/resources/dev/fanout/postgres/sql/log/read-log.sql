@@ -1,5 +1,5 @@
 -- Reads a batch: the records of a partition from a position on, in order, in one snapshot.
--- Parameters: 1 stream · 2 partition · 3 first position · 4 how many at the most · 5 bytes of payload and headers at the most
+-- Parameters: 1 stream · 2 partition · 3 first position · 4 limit · 5 byte limit for payloads and headers
 -- Returns log records (event-columns.sql). The first record is returned
 --   in any case; the first that would exceed the byte limit ends the batch.
 -- Reads: log by a range of the primary key; event and entity by primary key, once per record · Locks: nothing

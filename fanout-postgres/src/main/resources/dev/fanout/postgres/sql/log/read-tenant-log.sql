@@ -1,7 +1,7 @@
 -- Reads the events of a tenant in a stream that numbers them, in order, in one snapshot.
--- Parameters: 1 stream · 2 tenant · 3 number of the last event that is known · 4 how many at the most · 5 bytes of payload at the most
+-- Parameters: 1 stream · 2 tenant · 3 number of the last event that is known · 4 limit · 5 payload byte limit
 -- Returns the columns of read-log.sql, with 0 for the position and the time of publication, and last the current incarnation. The first
---   event comes in any case; the first that would go over the bytes ends the page.
+--   event is always returned; the first that would exceed the byte limit ends the page.
 -- Reads: tenant_log by a range of the primary key; event by (entity, version) and entity by primary key, once per event; incarnation
 -- Locks: nothing
 select 0::bigint as position, 0::bigint as committed_at, e.tenant_seq,

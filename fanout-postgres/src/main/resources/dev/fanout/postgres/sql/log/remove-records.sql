@@ -1,6 +1,6 @@
 -- Removes the oldest records of a partition: those before a moment, and never the last one, which the partition's head is read from.
 -- Parameters: 1 stream · 2 partition · 3 first position · 4 stream · 5 partition · 6 first position · 7 moment (microseconds) ·
---   8 how many at the most · 9 moment (microseconds) · 10 stream · 11 partition · 12 first position
+--   8 limit · 9 moment (microseconds) · 10 stream · 11 partition · 12 first position
 -- The caller supplies the moment after checking the clock for jumps. The clock MUST NOT be read here.
 -- Reads: log, one probe where nothing is old enough; event and entity by primary key for records that were numbered
 -- Writes: log, tenant_log · Locks: the rows that it removes, which no other statement locks
@@ -32,7 +32,7 @@ with oldest as materialized (
      cross join lateral (select o.tenant from ${schema}.entity o where o.no = e.entity_no limit 1) n
      where r.tenant_seq is not null
      group by r.stream, n.tenant
-), forgotten as (
+), tenant_log_deleted as (
     delete from ${schema}.tenant_log g
      where g.ctid = any (array(
            select o.ctid

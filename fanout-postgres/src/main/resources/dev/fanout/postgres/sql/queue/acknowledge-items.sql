@@ -8,7 +8,7 @@
 -- proves ownership, and only one of two concurrent deletes finds it.
 -- MUST compare the enqueue time: a crash can lose a fan-out whose items were already claimed, and newer events then reuse their
 -- numbers.
-with gone as (
+with deleted as (
     delete from ${schema}.queue_item q
      where q.ctid = any (array(
            select i.ctid
@@ -20,4 +20,4 @@ with gone as (
                                 offset 0) i))
     returning q.no
 )
-select case when count(*) < ? then coalesce(pg_catalog.array_agg(g.no), '{}') end from gone g
+select case when count(*) < ? then coalesce(pg_catalog.array_agg(g.no), '{}') end from deleted g

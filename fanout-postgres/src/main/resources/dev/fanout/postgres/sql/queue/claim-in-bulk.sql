@@ -26,13 +26,13 @@ with item as materialized (
        and not exists (select from ${schema}.queue_item l where l.instance = w.instance and l.no between f.floor and f.last offset 0)
        and not exists (select from ${schema}.queue_held h where h.instance = w.instance and h.state <> 'DEAD' offset 0)
      limit (select ?::integer)
-), line as materialized (
+), claimed as materialized (
     select i.instance, i.place, i.step, min(i.no) as floor, pg_catalog.array_agg(i.no) as items from item i group by i.instance, i.place, i.step
-), gone as (
-    delete from ${schema}.queue_flight f where f.ctid = any (array(select l.place from line l))
+), deleted as (
+    delete from ${schema}.queue_flight f where f.ctid = any (array(select l.place from claimed l))
 ), added as (
     insert into ${schema}.queue_flight (instance, step, floor, items, until)
-    select l.instance, l.step + 1, l.floor, l.items, array[now() + ? * interval '1 microsecond'] from line l
+    select l.instance, l.step + 1, l.floor, l.items, array[now() + ? * interval '1 microsecond'] from claimed l
 )
 select i.instance, i.no, 1, i.entity_no, i.version, (select ceil(date_part('epoch', max(y.enqueued_at)) * 1000000)::bigint from item y)
   from item i

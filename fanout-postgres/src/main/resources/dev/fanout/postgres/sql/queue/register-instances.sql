@@ -32,7 +32,7 @@ with wanted as materialized (
       from wanted w
      where w.known is null
     returning no, change, tenant, id, late
-), lined as (
+), flight_added as (
     insert into ${schema}.queue_flight (instance, step, floor, items, until) select a.no, 0, 0, '{}', '{}' from added a
 ), late as (
     insert into ${schema}.queue_behind (attachment, partition, instance, position, state, change, attempts)

@@ -42,7 +42,7 @@ with oldest as materialized (
      order by v.seq limit ?
 ), removed as (
     delete from ${schema}.event e where e.ctid = any (array(select o.ctid from old o)) returning e.seq, e.streams
-), noted as (
+), recorded as (
     insert into ${schema}.pruned as p (stream, before)
     select distinct s.no, timestamptz 'epoch' + ?::bigint * interval '1 microsecond'
       from removed r cross join lateral unnest(r.streams) s (no)

@@ -3,7 +3,7 @@
 -- Parameters: 1 next state · 2 rebuild · 3 expected state · 4 channel
 -- Reads: rebuild_place, attachment, stream · Writes: rebuild, attachment · Locks: those rows
 -- Leaves FILLING only when every partition has finished its backfill. Returns a row if the rebuild is in the next state.
-with turned as (
+with transitioned as (
     update ${schema}.rebuild r
        set state = case when r.cancelled then 'CANCELLED' else n.state end,
            cause = case when r.state = 'DROPPING' and r.form = 'DRILL' then r.cause end,
@@ -22,7 +22,7 @@ with turned as (
     update ${schema}.attachment a
        set needs_rebuild = a.missed
                            or exists (select from ${schema}.incarnation i where i.began_at > t.began_at)
-      from turned t
+      from transitioned t
      where a.no = t.attachment and t.state = 'DONE' and t.form = 'IN_PLACE'
 )
-select pg_catalog.pg_notify(?, '') from turned
+select pg_catalog.pg_notify(?, '') from transitioned

@@ -7,7 +7,7 @@
 with n as materialized (
     select * from unnest(?::text[], ?::text[], ?::text[], ?::bigint[], ?::bigint[], ?::text[], ?::text[])
                   n (tenant, type, id, version, replaced, group_id, amount)
-), left_behind as (
+), superseded as (
     delete from ${schema}.rollup_member m
      where m.ctid = any (array(
            select p.ctid

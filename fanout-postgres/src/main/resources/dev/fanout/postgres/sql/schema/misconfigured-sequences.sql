@@ -1,4 +1,4 @@
--- Finds sequences of the store that hand out blocks or step over numbers: a cached block gives an older id to a later
+-- Finds sequences of the store that cache blocks or skip numbers: a cached block gives an older id to a later
 -- lock holder, so that id order would no longer be version order.
 -- Parameters: none
 -- Reads: catalogs · Locks: nothing · Index: none needed

@@ -3,7 +3,7 @@
 -- Parameters: 1 stream · 2 limit
 -- Reads: attachment (small), queue, queue_instance by queue_instance_change · Writes: queue_instance, queue_flight,
 --   queue_behind · Locks: those rows · Index: queue_flight_pkey, queue_behind_instance
-with gone as materialized (
+with deleted as materialized (
     select i.no
       from ${schema}.attachment a
       join ${schema}.queue q on q.name = a.child
@@ -11,8 +11,8 @@ with gone as materialized (
      where a.stream = ? and a.detached_at is not null
      limit ?
 ), flight as (
-    delete from ${schema}.queue_flight f where f.instance = any (array(select g.no from gone g))
+    delete from ${schema}.queue_flight f where f.instance = any (array(select g.no from deleted g))
 ), behind as (
-    delete from ${schema}.queue_behind b where b.instance = any (array(select g.no from gone g))
+    delete from ${schema}.queue_behind b where b.instance = any (array(select g.no from deleted g))
 )
-delete from ${schema}.queue_instance i where i.no = any (array(select g.no from gone g))
+delete from ${schema}.queue_instance i where i.no = any (array(select g.no from deleted g))

@@ -3,7 +3,7 @@
 -- Parameters: 1 row limit
 -- Reads: queue_instance by queue_instance_removed; queue_item, queue_held and queue_delivered by one probe each
 -- Writes: queue_instance, queue_behind, queue_flight · Locks: those rows
-with gone as (
+with deleted as (
     delete from ${schema}.queue_instance
      where ctid = any (array(
            select i.ctid
@@ -16,6 +16,6 @@ with gone as (
               for update skip locked))
     returning no
 ), flight as (
-    delete from ${schema}.queue_flight f where f.instance = any (array(select g.no from gone g))
+    delete from ${schema}.queue_flight f where f.instance = any (array(select g.no from deleted g))
 )
-delete from ${schema}.queue_behind b where b.instance = any (array(select g.no from gone g))
+delete from ${schema}.queue_behind b where b.instance = any (array(select g.no from deleted g))

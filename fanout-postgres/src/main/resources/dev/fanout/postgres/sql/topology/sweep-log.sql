@@ -6,7 +6,7 @@ with recursive streams (no) as (
     union all
     select (select l.stream from ${schema}.log l where l.stream > k.no order by l.stream limit 1)
       from streams k where k.no is not null
-), gone as (
+), deleted_stream as (
     select k.no from streams k
      where k.no is not null
        and not pg_catalog.pg_is_in_recovery()
@@ -14,4 +14,4 @@ with recursive streams (no) as (
      limit 1
 )
 delete from ${schema}.log
- where ctid = any (array(select l.ctid from ${schema}.log l where l.stream = (select g.no from gone g) limit ?))
+ where ctid = any (array(select l.ctid from ${schema}.log l where l.stream = (select g.no from deleted_stream g) limit ?))
