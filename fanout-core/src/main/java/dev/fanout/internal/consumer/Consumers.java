@@ -32,7 +32,7 @@ public final class Consumers {
     private final Platform platform;
     private final OutageTracker outageTracker;
     private final StarvationPublisher starvationPublisher;
-    private final Duration late;
+    private final Duration starvedAfter;
     private final WarningThrottle warnings;
     private final Predicate<String> isQueue;
     private final EventCache eventCache;
@@ -45,14 +45,14 @@ public final class Consumers {
     /**
      * Creates a registry without consumers.
      *
-     * @param late how long no item may succeed before a queue counts as starved
+     * @param starvedAfter how long no item may succeed before a queue counts as starved
      * @param isQueue whether this process declares a child as a queue
      */
     public Consumers(
             Store<?> store,
             Settings settings,
             FanoutListener listener,
-            Duration late,
+            Duration starvedAfter,
             WarningThrottle warnings,
             Predicate<String> isQueue,
             StarvationPublisher starvationPublisher,
@@ -60,7 +60,7 @@ public final class Consumers {
         this.store = store;
         this.settings = settings;
         this.listener = listener;
-        this.late = late;
+        this.starvedAfter = starvedAfter;
         this.warnings = warnings;
         this.isQueue = isQueue;
         this.starvationPublisher = starvationPublisher;
@@ -132,7 +132,7 @@ public final class Consumers {
         for (CompletableFuture<Boolean> end : requestStops()) {
             inTime &= platform.await(end, Math.max(0, deadline - platform.nanoTime()));
         }
-        running.forEach(RunningConsumer::quit);
+        running.forEach(RunningConsumer::stopWorkers);
         for (DepthMonitor monitor : depthMonitors.values()) {
             inTime &= platform.await(monitor.stop(), Math.max(0, deadline - platform.nanoTime()));
         }
@@ -150,7 +150,8 @@ public final class Consumers {
 
         RunningConsumer(String queue, String name, ConsumerSpec spec) {
             this.itemClaimer = itemClaimer(queue);
-            StarvationReporter reporter = new StarvationReporter(queue, starvationPublisher, late, warnings, platform);
+            StarvationReporter reporter =
+                    new StarvationReporter(queue, starvationPublisher, starvedAfter, warnings, platform);
             ItemLeases itemLeases = new ItemLeases(platform, spec.lease(), this::signalRenewal);
             this.renewal = new WorkerRunner(
                     platform,
@@ -182,7 +183,7 @@ public final class Consumers {
             return ended;
         }
 
-        void quit() {
+        void stopWorkers() {
             itemClaimer.removeWakeListener(signal);
             CompletableFuture<Void> unused = CompletableFuture.allOf(workerRunner.stop(), renewal.stop());
         }
@@ -199,7 +200,7 @@ public final class Consumers {
             boolean inTime = platform.await(ended, timeoutNanos);
             if (inTime) {
                 running.remove(this);
-                quit();
+                stopWorkers();
             }
             return inTime;
         }

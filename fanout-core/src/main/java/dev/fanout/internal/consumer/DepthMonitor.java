@@ -133,7 +133,7 @@ final class DepthMonitor {
         @Override
         public NextStep step() {
             scheduleRecount();
-            if (fallsIdle()) {
+            if (tryBecomeIdle()) {
                 return reported.isEmpty() ? NextStep.ON_SIGNAL : NextStep.idleFor(RECOUNT);
             }
             List<Line> lines = next();
@@ -164,7 +164,7 @@ final class DepthMonitor {
         }
     }
 
-    private synchronized boolean fallsIdle() {
+    private synchronized boolean tryBecomeIdle() {
         idle = touched.isEmpty() && !pages.hasMore();
         return idle;
     }

@@ -44,7 +44,7 @@ public final class ItemClaimer {
      */
     private static final int UNREADABLE_ATTEMPTS_FACTOR = 3;
 
-    private static final int PROBED_LINES = 100;
+    private static final int PROBED_INSTANCES = 100;
 
     private static final String UNREADABLE = "its event can't be read";
     private static final String GONE = "its event is not in the history any more";
@@ -60,7 +60,7 @@ public final class ItemClaimer {
     private final ClaimScheduler claimScheduler = new ClaimScheduler();
     private final List<Runnable> waiting = new CopyOnWriteArrayList<>();
     /** The generation of {@link EventCache} in which the scheduler's instances were read. */
-    private volatile long linesGeneration;
+    private volatile long instancesGeneration;
 
     ItemClaimer(
             String queue,
@@ -76,7 +76,7 @@ public final class ItemClaimer {
         this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.eventCache = eventCache;
         this.depths = depths;
-        this.probed = new BacklogPager(queue, claims, PROBED_LINES);
+        this.probed = new BacklogPager(queue, claims, PROBED_INSTANCES);
     }
 
     /** Claims up to {@code most} items from any instances. */
@@ -123,7 +123,7 @@ public final class ItemClaimer {
             return List.of();
         }
         List<Long> numbers = lines.stream().map(Line::no).toList();
-        long readIn = linesGeneration;
+        long readIn = instancesGeneration;
         List<Claim> got = List.of();
         try {
             got = mode == ClaimMode.SINGLE
@@ -135,8 +135,8 @@ public final class ItemClaimer {
         long generation = eventCache.generation();
         if (generation != readIn) {
             claimScheduler.clear();
-            linesGeneration = generation;
-            return itemsOfStaleLines(lines, got);
+            instancesGeneration = generation;
+            return itemsOfStaleInstances(lines, got);
         }
         if (mode == ClaimMode.SINGLE) {
             // An expired lease counts as a failure, and may have been the item's last attempt.
@@ -146,7 +146,7 @@ public final class ItemClaimer {
     }
 
     /** Verifies the instances, because after a restore a number may belong to another instance, tenant or queue. */
-    private List<Item> itemsOfStaleLines(List<Line> stale, List<Claim> got) {
+    private List<Item> itemsOfStaleInstances(List<Line> stale, List<Claim> got) {
         Set<Long> claimed = got.stream().map(Claim::line).collect(Collectors.toSet());
         List<Line> lines = stale.stream()
                 .filter(line -> claimed.contains(line.no()))

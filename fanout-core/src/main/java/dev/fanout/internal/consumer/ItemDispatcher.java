@@ -118,7 +118,7 @@ final class ItemDispatcher {
             }
             ClaimedItem item = chain.get(i);
             long begun = platform.nanoTime();
-            Outcome outcome = stopped || !begins(item) ? Outcome.retry(Duration.ZERO) : handle(item);
+            Outcome outcome = stopped || !tryBegin(item) ? Outcome.retry(Duration.ZERO) : handle(item);
             stopped |= !outcome.acknowledged();
             synchronized (this) {
                 handled.add(new Handled(item, outcome, begun));
@@ -159,7 +159,7 @@ final class ItemDispatcher {
         return all;
     }
 
-    private synchronized boolean begins(ClaimedItem item) {
+    private synchronized boolean tryBegin(ClaimedItem item) {
         lastBegun = platform.nanoTime();
         return !ending && isOwn.test(item);
     }

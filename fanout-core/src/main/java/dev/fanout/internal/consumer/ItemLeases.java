@@ -14,22 +14,22 @@ import org.jspecify.annotations.Nullable;
 final class ItemLeases {
 
     private final Platform platform;
-    private final long lease;
+    private final long leaseNanos;
     private final Runnable onLeased;
-    private final IdentityHashMap<Item, Term> terms = new IdentityHashMap<>();
+    private final IdentityHashMap<Item, Lease> leases = new IdentityHashMap<>();
 
     /** Starts before the request to the store, so that the lease expires locally first. */
-    private record Term(long since, boolean isLost) {}
+    private record Lease(long since, boolean isLost) {}
 
     ItemLeases(Platform platform, Duration lease, Runnable onLeased) {
         this.platform = platform;
-        this.lease = lease.toNanos();
+        this.leaseNanos = lease.toNanos();
         this.onLeased = onLeased;
     }
 
     void leased(List<Item> items, long requestedAt) {
         synchronized (this) {
-            items.forEach(item -> terms.put(item, new Term(requestedAt, false)));
+            items.forEach(item -> leases.put(item, new Lease(requestedAt, false)));
         }
         if (!items.isEmpty()) {
             onLeased.run();
@@ -38,31 +38,31 @@ final class ItemLeases {
 
     /** Ignores items that were settled while the renewal ran, as {@link #lost} does. */
     synchronized void renewed(List<Item> items, long requestedAt) {
-        items.forEach(item -> terms.replace(item, new Term(requestedAt, false)));
+        items.forEach(item -> leases.replace(item, new Lease(requestedAt, false)));
     }
 
     synchronized void lost(List<Item> items) {
-        items.forEach(item -> terms.replace(item, new Term(0, true)));
+        items.forEach(item -> leases.replace(item, new Lease(0, true)));
     }
 
     synchronized void settled(List<ClaimedItem> items) {
-        items.forEach(terms::remove);
+        items.forEach(leases::remove);
     }
 
     synchronized boolean isEmpty() {
-        return terms.isEmpty();
+        return leases.isEmpty();
     }
 
     /** Returns whether the lease is certainly still held. */
     synchronized boolean isOwn(Item item) {
-        Term term = terms.get(item);
-        return term != null && !term.isLost() && platform.nanoTime() - term.since() < lease;
+        Lease lease = leases.get(item);
+        return lease != null && !lease.isLost() && platform.nanoTime() - lease.since() < leaseNanos;
     }
 
     /** Returns the items that have used half their lease. */
     synchronized List<Item> toRenew() {
         long now = platform.nanoTime();
-        return terms.entrySet().stream()
+        return leases.entrySet().stream()
                 .filter(one -> renewedIn(one.getValue(), now) <= 0)
                 .map(Map.Entry::getKey)
                 .toList();
@@ -71,21 +71,21 @@ final class ItemLeases {
     /** Returns the nanoseconds until the next renewal is due; {@link Long#MAX_VALUE} for never. */
     synchronized long renewsIn() {
         long now = platform.nanoTime();
-        return terms.values().stream()
-                .mapToLong(term -> renewedIn(term, now))
+        return leases.values().stream()
+                .mapToLong(lease -> renewedIn(lease, now))
                 .min()
                 .orElse(Long.MAX_VALUE);
     }
 
-    private long renewedIn(Term term, long now) {
-        return term.isLost() ? Long.MAX_VALUE : term.since() + lease / 2 - now;
+    private long renewedIn(Lease lease, long now) {
+        return lease.isLost() ? Long.MAX_VALUE : lease.since() + leaseNanos / 2 - now;
     }
 
     /** Returns the tenant that has more than half of the items, or null. */
     synchronized @Nullable String noisyTenant() {
         Map<String, Integer> counts = new HashMap<>();
-        for (Item item : terms.keySet()) {
-            if (counts.merge(item.tenant(), 1, Integer::sum) > terms.size() / 2) {
+        for (Item item : leases.keySet()) {
+            if (counts.merge(item.tenant(), 1, Integer::sum) > leases.size() / 2) {
                 return item.tenant();
             }
         }

@@ -31,7 +31,7 @@ final class UntriedItemProbe {
     private static final int PROBES_PER_BACKOFF = 500;
     private static final int CLAIMS_PER_PROBE = 16;
 
-    /** Bounds the memory in a long outage. Forgetting only repeats some probes. */
+    /** Bounds the memory in a long outage. Clearing the sets only repeats some probes. */
     private static final int MAX_REMEMBERED = 20_000;
 
     private final ItemClaimer itemClaimer;

@@ -38,22 +38,22 @@ public record ExternalDelivery<T>(
 
     @Override
     public List<CallResult> deliver(SlabPlan plan, List<Due> events, Checkpointer checkpointer) {
-        List<CallResult> results = concurrency == 1 ? together(events) : byEntity(events);
+        List<CallResult> results = concurrency == 1 ? deliverBatch(events) : byEntity(events);
         results.forEach(
                 group -> plan.settle(group.events(), group.deliveryResult().outcomes()));
         return results;
     }
 
-    private List<CallResult> together(List<Due> events) {
+    private List<CallResult> deliverBatch(List<Due> events) {
         long begun = platform.nanoTime();
         CallResult all = call(events);
         return all.deliveryResult().failedAsWhole() && events.size() > 1 && SlabPlan.isOneEntity(events)
-                ? oneByOne(events, Deadline.forSplitRetry(begun, platform.nanoTime()))
+                ? deliverSingly(events, Deadline.forSplitRetry(begun, platform.nanoTime()))
                 : List.of(all);
     }
 
     /** Delivers events singly, to find the one that fails. */
-    private List<CallResult> oneByOne(List<Due> events, Deadline time) {
+    private List<CallResult> deliverSingly(List<Due> events, Deadline time) {
         List<CallResult> results = new ArrayList<>();
         for (int i = 0; i < events.size() && owned.getAsBoolean(); i++) {
             CallResult one = call(events.subList(i, i + 1));
@@ -72,7 +72,7 @@ public record ExternalDelivery<T>(
         for (List<Due> entity : longestFirst(SlabPlan.byEntity(events))) {
             calls.add(() -> {
                 if (!stopped.get() && owned.getAsBoolean()) {
-                    List<CallResult> groups = together(entity);
+                    List<CallResult> groups = deliverBatch(entity);
                     results.addAll(groups);
                     stopped.compareAndSet(false, groups.stream().anyMatch(ExternalDelivery::stopsOthers));
                 }

@@ -23,24 +23,24 @@ public final class FilterRunner {
     private final ChildFilter childFilter;
     private final Supplier<ChildFilter> pathFilter;
     private final ProjectionInvoker projectionInvoker;
-    private final boolean ofHistory;
+    private final boolean isBackfill;
 
     /**
      * Creates the filter runner of a partition.
      *
      * @param pathFilter supplies all filters on the delivery path, for records that a rebuild parked and that did not pass the
      *     parents
-     * @param ofHistory whether the records come from a rebuild
+     * @param isBackfill whether the records come from a rebuild
      */
     public FilterRunner(
             ChildFilter childFilter,
             Supplier<ChildFilter> pathFilter,
             ProjectionInvoker projectionInvoker,
-            boolean ofHistory) {
+            boolean isBackfill) {
         this.childFilter = childFilter;
         this.pathFilter = pathFilter;
         this.projectionInvoker = projectionInvoker;
-        this.ofHistory = ofHistory;
+        this.isBackfill = isBackfill;
     }
 
     /** A record for which the filter failed, with its index in the input. */
@@ -60,7 +60,7 @@ public final class FilterRunner {
      * events that would never have reached the child.
      */
     public boolean defersParked() {
-        return !childFilter.acceptsAll() && !ofHistory;
+        return !childFilter.acceptsAll() && !isBackfill;
     }
 
     /**

@@ -56,9 +56,9 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
         if (lateFailure != null) {
             verifyCheckpointWritable(checkpointer, lateFailure);
         }
-        boolean isUnattributed = lateFailure != null || attempt.isWhole();
+        boolean isUnattributed = lateFailure != null || attempt.failedAsWhole();
         if (isUnattributed && SlabPlan.isOneEntity(events) && events.size() > 1) {
-            return oneByOne(plan, events, checkpointer, Deadline.forSplitRetry(begun, platform.nanoTime()));
+            return deliverSingly(plan, events, checkpointer, Deadline.forSplitRetry(begun, platform.nanoTime()));
         }
         return lateFailure == null
                 ? attempt.results
@@ -66,7 +66,7 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
     }
 
     /** Delivers events singly, to find the one that fails. */
-    private List<CallResult> oneByOne(SlabPlan plan, List<Due> events, Checkpointer checkpointer, Deadline time)
+    private List<CallResult> deliverSingly(SlabPlan plan, List<Due> events, Checkpointer checkpointer, Deadline time)
             throws Exception {
         List<CallResult> results = new ArrayList<>();
         for (Due event : events) {
@@ -132,7 +132,7 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
         }
 
         /** Returns whether the call failed without identifying an event. */
-        boolean isWhole() {
+        boolean failedAsWhole() {
             return results.stream().anyMatch(one -> one.deliveryResult().failedAsWhole());
         }
 

@@ -38,39 +38,40 @@ final class DepthQuota {
      *     write
      */
     @Nullable
-    State reserve(Subscriber one, int unwritten) {
-        if (one.depthLimit() == Integer.MAX_VALUE) {
+    State reserve(CachedInstance instance, int unwritten) {
+        if (instance.depthLimit() == Integer.MAX_VALUE) {
             return null;
         }
-        Remaining known = left.get(one.no());
-        int places = known == null || known.limit() != one.depthLimit() ? 0 : known.left();
+        Remaining known = left.get(instance.no());
+        int places = known == null || known.limit() != instance.depthLimit() ? 0 : known.left();
         if (places == 0) {
             if (unwritten > 0) {
                 return State.CATCHING_UP;
             }
-            places = share(one);
+            places = share(instance);
         }
-        left.put(one.no(), new Remaining(Math.max(0, places - 1), one.depthLimit()));
+        left.put(instance.no(), new Remaining(Math.max(0, places - 1), instance.depthLimit()));
         return places > 0 ? null : State.SATURATED;
     }
 
-    private int share(Subscriber one) {
-        int waiting = queues.depths(Set.of(one.no()), one.depthLimit()).getOrDefault(one.no(), 0);
-        int free = one.depthLimit() - waiting;
+    private int share(CachedInstance instance) {
+        int waiting =
+                queues.depths(Set.of(instance.no()), instance.depthLimit()).getOrDefault(instance.no(), 0);
+        int free = instance.depthLimit() - waiting;
         return free <= 0 ? 0 : Math.max(1, free / partitions);
     }
 
     /** Returns the instances that have drained to half their depth limit. */
-    Set<Long> halfEmpty(List<Subscriber> some) {
+    Set<Long> halfEmpty(List<CachedInstance> some) {
         if (some.isEmpty()) {
             return Set.of();
         }
-        int most = some.stream().mapToInt(Subscriber::depthLimit).max().orElse(0);
+        int most = some.stream().mapToInt(CachedInstance::depthLimit).max().orElse(0);
         Map<Long, Integer> depths =
-                queues.depths(some.stream().map(Subscriber::no).toList(), most);
+                queues.depths(some.stream().map(CachedInstance::no).toList(), most);
         return some.stream()
-                .filter(one -> depths.getOrDefault(one.no(), 0) <= one.depthLimit() / 2)
-                .map(Subscriber::no)
+                .filter(instance -> depths.getOrDefault(instance.no(), 0) <= instance.depthLimit() / 2)
+                .map(CachedInstance::no)
                 .collect(Collectors.toSet());
     }
 

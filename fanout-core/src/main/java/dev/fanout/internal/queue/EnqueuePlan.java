@@ -39,9 +39,9 @@ final class EnqueuePlan {
     static final int MAX_ITEMS = 10_000;
 
     private final ChildFilter childFilter;
-    private final FilterRetries filterRetries;
+    private final FilterRetrier filterRetrier;
     private final DepthQuota depthQuota;
-    private final FilterCalls calls;
+    private final FilterInvoker calls;
     private final Platform platform;
     private final List<Item> items = new ArrayList<>();
     private final Map<Long, Integer> taken = new HashMap<>();
@@ -52,14 +52,14 @@ final class EnqueuePlan {
     private final List<Failure> failures = new ArrayList<>();
 
     /** The instances that have yet to be offered the current record. */
-    private final Deque<Subscriber> remaining = new ArrayDeque<>();
+    private final Deque<CachedInstance> remaining = new ArrayDeque<>();
 
     private int offered;
     private long requeuedBelow;
     private boolean hung;
 
     /** A failure of an instance's filter function for an event. */
-    record Failure(Subscriber instance, Event event, int attempts, boolean parked, Throwable cause) {}
+    record Failure(CachedInstance instance, Event event, int attempts, boolean parked, Throwable cause) {}
 
     /**
      * Creates an empty plan.
@@ -68,12 +68,12 @@ final class EnqueuePlan {
      */
     EnqueuePlan(
             ChildFilter childFilter,
-            FilterRetries filterRetries,
+            FilterRetrier filterRetrier,
             DepthQuota depthQuota,
-            FilterCalls calls,
+            FilterInvoker calls,
             Platform platform) {
         this.childFilter = childFilter;
-        this.filterRetries = filterRetries;
+        this.filterRetrier = filterRetrier;
         this.depthQuota = depthQuota;
         this.calls = calls;
         this.platform = platform;
@@ -88,13 +88,13 @@ final class EnqueuePlan {
     }
 
     /**
-     * Offers records in order until the step is full. The position is kept in fields because {@link FilterCalls#run}
+     * Offers records in order until the step is full. The position is kept in fields because {@link FilterInvoker#run}
      * resumes the loop on another thread after a call that hangs.
      *
      * @param records the records
      * @param candidates finds the instances whose declarative filter accepts a record
      */
-    void offerAll(List<LogRecord> records, Function<LogRecord, Collection<Subscriber>> candidates) {
+    void offerAll(List<LogRecord> records, Function<LogRecord, Collection<CachedInstance>> candidates) {
         calls.run(() -> {
             while (!remaining.isEmpty() || (offered < records.size() && !isFull())) {
                 LogRecord record = records.get(offered);
@@ -118,66 +118,66 @@ final class EnqueuePlan {
     /**
      * Enqueues a record that matches the instance's declarative filter, unless a block, function or limit prevents it.
      */
-    private void offer(Subscriber one, LogRecord record) {
-        if (lagging.containsKey(one.no())) {
+    private void offer(CachedInstance instance, LogRecord record) {
+        if (lagging.containsKey(instance.no())) {
             return;
         }
-        if (isBlocked(one, record.entityNo())) {
-            undecided.add(item(one, record));
+        if (isBlocked(instance, record.entityNo())) {
+            undecided.add(item(instance, record));
             return;
         }
-        if (functionOf(one) != null && (hung || calls.mustWait(one))) {
+        if (functionOf(instance) != null && (hung || calls.mustWait(instance))) {
             // The next call may hang too, and a shutdown or lost lease must not wait for all of them.
-            fallBehind(one, record, State.CATCHING_UP);
+            fallBehind(instance, record, State.CATCHING_UP);
             return;
         }
-        long begun = calls.begun(one, record.event());
+        long begun = calls.begun(instance, record.event());
         try {
-            if (!passes(one, record)) {
+            if (!passes(instance, record)) {
                 return;
             }
-        } catch (FilterCalls.Detached detached) {
+        } catch (FilterInvoker.Detached detached) {
             throw detached;
         } catch (Throwable failure) {
-            failed(one, record, failure, begun);
+            failed(instance, record, failure, begun);
             return;
         }
-        State refusal = put(one, record);
+        State refusal = put(instance, record);
         if (refusal != null) {
-            fallBehind(one, record, refusal);
+            fallBehind(instance, record, refusal);
         }
     }
 
     /** Retries the first undecided event of an entity. Returns whether it is now decided. */
-    boolean offerAgain(Subscriber one, LogRecord record) {
+    boolean offerAgain(CachedInstance instance, LogRecord record) {
         AtomicBoolean isDecided = new AtomicBoolean();
-        calls.run(() -> isDecided.set(!mustWait(one) && decide(one, record)));
+        calls.run(() -> isDecided.set(!mustWait(instance) && decide(instance, record)));
         return isDecided.get();
     }
 
     /** Returns whether the instance needs a function that cannot be called now. */
-    boolean mustWait(Subscriber one) {
-        return functionOf(one) != null && calls.mustWait(one);
+    boolean mustWait(CachedInstance instance) {
+        return functionOf(instance) != null && calls.mustWait(instance);
     }
 
-    private boolean decide(Subscriber one, LogRecord record) {
-        long begun = calls.begun(one, record.event());
+    private boolean decide(CachedInstance instance, LogRecord record) {
+        long begun = calls.begun(instance, record.event());
         try {
-            if (!passes(one, record)) {
+            if (!passes(instance, record)) {
                 return true;
             }
-        } catch (FilterCalls.Detached detached) {
+        } catch (FilterInvoker.Detached detached) {
             throw detached;
         } catch (Throwable failure) {
-            Block block = filterRetries
-                    .of(one.no())
-                    .failedAgain(one.no(), record, Outcome.failed(failure), begun, platform.nanoTime());
-            block(block, one, record, failure);
+            Block block = filterRetrier
+                    .of(instance.no())
+                    .failedAgain(instance.no(), record, Outcome.failed(failure), begun, platform.nanoTime());
+            block(block, instance, record, failure);
             return false;
         }
-        State refusal = put(one, record);
+        State refusal = put(instance, record);
         if (refusal == State.SATURATED) {
-            filterRetries.saturated(one.no());
+            filterRetrier.saturated(instance.no());
         }
         return refusal == null;
     }
@@ -186,81 +186,89 @@ final class EnqueuePlan {
         decided.add(events);
     }
 
-    private boolean isBlocked(Subscriber one, long entity) {
-        return filterRetries.blocks(one.no(), entity)
-                || (!blocks.isEmpty() && blocks.containsKey(List.of(one.no(), entity)));
+    private boolean isBlocked(CachedInstance instance, long entity) {
+        return filterRetrier.blocks(instance.no(), entity)
+                || (!blocks.isEmpty() && blocks.containsKey(List.of(instance.no(), entity)));
     }
 
-    private boolean passes(Subscriber one, LogRecord record) throws Throwable {
+    private boolean passes(CachedInstance instance, LogRecord record) throws Throwable {
         if (!childFilter.passesDeclarative(record.event())) {
             return false;
         }
-        Predicate<Event> function = functionOf(one);
-        boolean passes = function == null || calls.test(one, function, record.event());
-        filterRetries.succeeded(one.no(), record.entityNo());
+        Predicate<Event> function = functionOf(instance);
+        boolean passes = function == null || calls.test(instance, function, record.event());
+        filterRetrier.succeeded(instance.no(), record.entityNo());
         return passes;
     }
 
-    private void failed(Subscriber one, LogRecord record, Throwable failure, long begun) {
-        FilterRetryState filterRetryState = filterRetries.of(one.no());
+    private void failed(CachedInstance instance, LogRecord record, Throwable failure, long begun) {
+        FilterRetryState filterRetryState = filterRetrier.of(instance.no());
         if (filterRetryState.suspectsOutage() && record.position() >= requeuedBelow) {
             int times = filterRetryState.outageBegan();
             lagging.put(
-                    one.no(),
+                    instance.no(),
                     new Behind(
-                            one.no(), record.position(), State.FAILING, one.change(), times, Throwables.text(failure)));
-            note(new Failure(one, record.event(), times, false, failure));
+                            instance.no(),
+                            record.position(),
+                            State.FAILING,
+                            instance.change(),
+                            times,
+                            Throwables.text(failure)));
+            recordFailure(new Failure(instance, record.event(), times, false, failure));
         } else {
             block(
-                    filterRetryState.failed(one.no(), record, Outcome.failed(failure), begun, platform.nanoTime()),
-                    one,
+                    filterRetryState.failed(instance.no(), record, Outcome.failed(failure), begun, platform.nanoTime()),
+                    instance,
                     record,
                     failure);
-            undecided.add(item(one, record));
+            undecided.add(item(instance, record));
         }
     }
 
-    private void block(Block block, Subscriber one, LogRecord record, Throwable failure) {
-        blocks.put(List.of(one.no(), record.entityNo()), block);
-        note(new Failure(one, record.event(), block.attempts(), block.parked(), failure));
+    private void block(Block block, CachedInstance instance, LogRecord record, Throwable failure) {
+        blocks.put(List.of(instance.no(), record.entityNo()), block);
+        recordFailure(new Failure(instance, record.event(), block.attempts(), block.parked(), failure));
     }
 
-    private void note(Failure failure) {
+    private void recordFailure(Failure failure) {
         hung |= failure.cause() instanceof HandlerTimeoutException;
         failures.add(failure);
     }
 
     /** Adds an item if the quota allows, and returns the result of {@link DepthQuota#reserve}. */
-    private @Nullable State put(Subscriber one, LogRecord record) {
-        State refusal = depthQuota.reserve(one, taken.getOrDefault(one.no(), 0));
+    private @Nullable State put(CachedInstance instance, LogRecord record) {
+        State refusal = depthQuota.reserve(instance, taken.getOrDefault(instance.no(), 0));
         if (refusal == null) {
-            items.add(item(one, record));
-            taken.merge(one.no(), 1, Integer::sum);
+            items.add(item(instance, record));
+            taken.merge(instance.no(), 1, Integer::sum);
         }
         return refusal;
     }
 
-    private static Item item(Subscriber one, LogRecord record) {
+    private static Item item(CachedInstance instance, LogRecord record) {
         return new Item(
-                one.no(), record.position(), record.entityNo(), record.event().version());
+                instance.no(),
+                record.position(),
+                record.entityNo(),
+                record.event().version());
     }
 
-    private @Nullable Predicate<Event> functionOf(Subscriber one) {
+    private @Nullable Predicate<Event> functionOf(CachedInstance instance) {
         Predicate<Event> ofQueue = childFilter.function();
-        if (!one.hasFunction()) {
+        if (!instance.hasFunction()) {
             return ofQueue;
         }
-        return ofQueue == null ? one::accepts : ofQueue.and(one::accepts);
+        return ofQueue == null ? instance::accepts : ofQueue.and(instance::accepts);
     }
 
-    private void fallBehind(Subscriber one, LogRecord record, State why) {
+    private void fallBehind(CachedInstance instance, LogRecord record, State why) {
         if (record.position() < requeuedBelow) {
             blocks.put(
-                    List.of(one.no(), record.entityNo()),
-                    new Block(one.no(), record.entityNo(), 0, false, "requeued events wait for their turn"));
-            undecided.add(item(one, record));
+                    List.of(instance.no(), record.entityNo()),
+                    new Block(instance.no(), record.entityNo(), 0, false, "requeued events wait for their turn"));
+            undecided.add(item(instance, record));
         } else {
-            lagging.put(one.no(), new Behind(one.no(), record.position(), why, one.change(), 0, null));
+            lagging.put(instance.no(), new Behind(instance.no(), record.position(), why, instance.change(), 0, null));
         }
     }
 
@@ -282,13 +290,13 @@ final class EnqueuePlan {
     /** Returns the instances that fall behind, with their positions capped at the cursor. */
     List<Behind> laggingAtMost(long cursor) {
         return lagging.values().stream()
-                .map(one -> new Behind(
-                        one.instance(),
-                        Math.min(one.position(), cursor),
-                        one.state(),
-                        one.change(),
-                        one.attempts(),
-                        one.cause()))
+                .map(behind -> new Behind(
+                        behind.instance(),
+                        Math.min(behind.position(), cursor),
+                        behind.state(),
+                        behind.change(),
+                        behind.attempts(),
+                        behind.cause()))
                 .toList();
     }
 

@@ -33,25 +33,25 @@ final class InstanceReporter {
     void report(EnqueuePlan enqueuePlan, Subscriptions subscriptions) {
         enqueuePlan.failures().forEach(this::failed);
         for (Behind behind : enqueuePlan.lagging().values()) {
-            Subscriber one = subscriptions.find(behind.instance());
-            if (behind.state() == State.SATURATED && one != null) {
-                LOG.debug("queue={} instance={} is saturated at position={}", queue, one, behind.position());
-                listener.instanceSaturated(queue, one.tenant(), one.id());
+            CachedInstance instance = subscriptions.find(behind.instance());
+            if (behind.state() == State.SATURATED && instance != null) {
+                LOG.debug("queue={} instance={} is saturated at position={}", queue, instance, behind.position());
+                listener.instanceSaturated(queue, instance.tenant(), instance.id());
             } else if (behind.state() == State.FAILING && behind.attempts() == 1) {
                 warnThrottled(
                         "has an instance whose filter function fails",
                         "queue={} partition={} instance={} waits, since its function fails for all: {}",
                         queue,
                         partition,
-                        one,
+                        instance,
                         behind.cause());
             }
         }
     }
 
     private void failed(EnqueuePlan.Failure failure) {
-        Subscriber one = failure.instance();
-        listener.instanceFailed(queue, one.tenant(), one.id(), failure.attempts(), failure.cause());
+        CachedInstance instance = failure.instance();
+        listener.instanceFailed(queue, instance.tenant(), instance.id(), failure.attempts(), failure.cause());
         if (failure.parked()) {
             String why = Throwables.text(failure.cause());
             warnThrottled(
@@ -60,17 +60,17 @@ final class InstanceReporter {
                             + " requeue or discard it by Queue.parked(..): {}",
                     queue,
                     partition,
-                    one,
+                    instance,
                     failure.event().entity(),
                     failure.event().version(),
                     failure.attempts(),
                     why);
-            listener.instanceParked(queue, one.tenant(), one.id(), why);
+            listener.instanceParked(queue, instance.tenant(), instance.id(), why);
         }
     }
 
     /** Reports a call of an instance's filter function that has ignored its interrupt. */
-    void hangs(Subscriber instance, Duration elapsed) {
+    void hangs(CachedInstance instance, Duration elapsed) {
         warnThrottled(
                 "has an instance whose filter function hangs",
                 "queue={} partition={} instance={} elapsed={} a call of its filter function was interrupted and does not"

@@ -65,7 +65,7 @@ final class LaggingInstances {
      * parked for the whole queue and that it has already passed. An instance that is not loaded yet counts as lagging
      * if it started behind the cursor.
      */
-    boolean followsCursor(Subscriber one, long position, long cursor) {
+    boolean followsCursor(CachedInstance one, long position, long cursor) {
         Behind there = behind.get(one.no());
         return there == null
                 ? !one.isLate() || one.no() <= known
@@ -74,7 +74,7 @@ final class LaggingInstances {
 
     /** Returns the state of an instance that continues catching up from a position. */
     static Behind at(Behind one, long position, Subscriptions subscriptions) {
-        Subscriber instance = subscriptions.find(one.instance());
+        CachedInstance instance = subscriptions.find(one.instance());
         long change = instance == null ? one.change() : instance.change();
         return new Behind(one.instance(), position, State.CATCHING_UP, change, 0, null);
     }
@@ -114,9 +114,9 @@ final class LaggingInstances {
     /** Returns the lagging instances that can proceed now. */
     List<Behind> due(Subscriptions subscriptions, DepthQuota depthQuota, long cursor, long now) {
         List<Behind> due = new ArrayList<>();
-        List<Subscriber> full = new ArrayList<>();
+        List<CachedInstance> full = new ArrayList<>();
         for (Behind one : behind.values()) {
-            Subscriber instance = subscriptions.find(one.instance());
+            CachedInstance instance = subscriptions.find(one.instance());
             if (instance == null || one.position() > cursor) {
                 continue;
             }
@@ -133,7 +133,7 @@ final class LaggingInstances {
         return due;
     }
 
-    private Collection<Behind> emptied(List<Subscriber> full, DepthQuota depthQuota, long now) {
+    private Collection<Behind> emptied(List<CachedInstance> full, DepthQuota depthQuota, long now) {
         Set<Long> emptied = depthQuota.halfEmpty(full);
         full.forEach(one ->
                 notBefore.put(one.no(), now + settings.reconcileInterval().toNanos()));

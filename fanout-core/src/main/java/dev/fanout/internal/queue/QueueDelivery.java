@@ -64,12 +64,12 @@ final class QueueDelivery<T> implements Delivery<T> {
     private final Queues queues;
     private final Platform platform;
     private final LaggingInstances laggingInstances;
-    private final FilterRetries filterRetries;
+    private final FilterRetrier filterRetrier;
     private final DepthQuota depthQuota;
     private final SlabSizer slabSizer;
     private final InstanceReporter reports;
-    private final FilterCalls calls;
-    private int memory = -1;
+    private final FilterInvoker calls;
+    private int seenInvalidations = -1;
 
     /** No record at or after this position has been settled, by this owner or an earlier one. */
     private long horizon = Long.MAX_VALUE;
@@ -98,8 +98,8 @@ final class QueueDelivery<T> implements Delivery<T> {
                 queueContext.settings().retryBackoff(),
                 queueContext.settings().retryBackoffCap());
         this.laggingInstances = new LaggingInstances(queueContext.settings(), backoff);
-        this.filterRetries =
-                new FilterRetries(queueContext, cursorState.partition(), queues.blocks(), backoff, platform);
+        this.filterRetrier =
+                new FilterRetrier(queueContext, cursorState.partition(), queues.blocks(), backoff, platform);
         this.slabSizer = new SlabSizer(queueContext.memoryBudget(), FIRST_BATCH);
         this.depthQuota = new DepthQuota(queues, queueContext.partitions());
         this.reports = new InstanceReporter(
@@ -107,7 +107,7 @@ final class QueueDelivery<T> implements Delivery<T> {
                 cursorState.partition(),
                 queueContext.listener(),
                 queueContext.warnings());
-        this.calls = new FilterCalls(queueContext, reports, platform);
+        this.calls = new FilterInvoker(queueContext, reports, platform);
     }
 
     /** MUST follow reading the events, so that every instance registered before they were published is loaded. */
@@ -116,16 +116,16 @@ final class QueueDelivery<T> implements Delivery<T> {
         // checkpoint is rejected.
         cursorState.cursor();
         subscriptions.refresh();
-        if (memory != cursorState.invalidations()) {
+        if (seenInvalidations != cursorState.invalidations()) {
             horizon = Math.min(horizon, queues.horizon(queueContext.attachment(), cursorState.partition()));
-            memory = cursorState.invalidations();
+            seenInvalidations = cursorState.invalidations();
             laggingInstances.invalidate();
-            filterRetries.invalidate();
+            filterRetrier.invalidate();
             depthQuota.clear();
         }
         laggingInstances.read(
                 subscriptions.newest(), () -> queues.behind(queueContext.attachment(), cursorState.partition()));
-        filterRetries.read();
+        filterRetrier.read();
         if (subscriptions.unregisteredFunctions().isEmpty()) {
             return true;
         }
@@ -139,7 +139,7 @@ final class QueueDelivery<T> implements Delivery<T> {
             Outcome later = Outcome.retry(queueContext.settings().reconcileInterval());
             return List.of(new CallResult(events, new DeliveryResult(List.of(later), false)));
         }
-        EnqueuePlan enqueuePlan = new EnqueuePlan(ChildFilter.ALL, filterRetries, depthQuota, calls, platform);
+        EnqueuePlan enqueuePlan = new EnqueuePlan(ChildFilter.ALL, filterRetrier, depthQuota, calls, platform);
         List<Outcome> outcomes = fanOut(events.stream().map(Due::record).toList(), enqueuePlan);
         DeliveryResult deliveryResult = new DeliveryResult(outcomes, false);
         plan.settle(events, outcomes);
@@ -163,7 +163,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         }
     }
 
-    private Collection<Subscriber> candidatesAtCursor(LogRecord record, long cursor) {
+    private Collection<CachedInstance> candidatesAtCursor(LogRecord record, long cursor) {
         horizon = Math.max(horizon, record.position() + 1);
         return subscriptions.matching(record.event()).stream()
                 .filter(one -> laggingInstances.followsCursor(one, record.position(), cursor))
@@ -171,7 +171,7 @@ final class QueueDelivery<T> implements Delivery<T> {
     }
 
     private void write(Checkpointer checkpointer, EnqueuePlan enqueuePlan) {
-        List<Item> last = allButLast(enqueuePlan.items());
+        List<Item> last = writeAllButLastChunk(enqueuePlan.items());
         Advance moving = checkpointer.next();
         Advance step = moving.enqueueing(new Enqueued(
                 last, enqueuePlan.laggingAtMost(moving.to().position()), Set.of(), enqueuePlan.blocks(), Map.of()));
@@ -181,7 +181,7 @@ final class QueueDelivery<T> implements Delivery<T> {
     }
 
     /** Splits a very large fan-out into several checkpoints, of which only the last advances the cursor. */
-    private List<Item> allButLast(List<Item> items) {
+    private List<Item> writeAllButLastChunk(List<Item> items) {
         int from = 0;
         for (; items.size() - from > 2 * EnqueuePlan.MAX_ITEMS; from += EnqueuePlan.MAX_ITEMS) {
             Enqueued some = new Enqueued(items.subList(from, from + EnqueuePlan.MAX_ITEMS), List.of(), Set.of());
@@ -192,7 +192,7 @@ final class QueueDelivery<T> implements Delivery<T> {
 
     private void written(Advance step, EnqueuePlan enqueuePlan) {
         laggingInstances.written(step.enqueued(), platform.nanoTime());
-        filterRetries.written(step.enqueued().blocks());
+        filterRetrier.written(step.enqueued().blocks());
         reports.report(enqueuePlan, subscriptions);
         reports.lost(step.enqueued().lost(), subscriptions);
     }
@@ -206,8 +206,8 @@ final class QueueDelivery<T> implements Delivery<T> {
     }
 
     private NextStep retry() {
-        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetries, depthQuota, calls, platform);
-        NextStep nextStep = filterRetries.retry(enqueuePlan);
+        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetrier, depthQuota, calls, platform);
+        NextStep nextStep = filterRetrier.retry(enqueuePlan);
         writeInPlace(
                 new Enqueued(enqueuePlan.items(), List.of(), Set.of(), enqueuePlan.blocks(), Map.of()), enqueuePlan);
         return nextStep;
@@ -242,7 +242,7 @@ final class QueueDelivery<T> implements Delivery<T> {
     }
 
     private boolean canProceed(Behind behind) {
-        Subscriber one = subscriptions.find(behind.instance());
+        CachedInstance one = subscriptions.find(behind.instance());
         return one == null || !calls.mustWait(one);
     }
 
@@ -256,7 +256,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         long end = batch.isEmpty()
                 ? cursor
                 : Math.min(cursor, batch.get(batch.size() - 1).position() + 1);
-        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetries, depthQuota, calls, platform);
+        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetrier, depthQuota, calls, platform);
         Map<Long, Gate> gates =
                 cursorState.gates(batch.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
         List<LogRecord> records =
@@ -266,7 +266,7 @@ final class QueueDelivery<T> implements Delivery<T> {
             end = records.get(enqueuePlan.offered()).position();
         }
         long first = batch.isEmpty() ? end : Math.min(end, batch.get(0).position());
-        writeInPlace(moved(due, gone, enqueuePlan, first, end), enqueuePlan);
+        writeInPlace(newPositions(due, gone, enqueuePlan, first, end), enqueuePlan);
         return (int) (end - first);
     }
 
@@ -284,7 +284,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         return gate.parked() && record.event().version() > gate.version();
     }
 
-    private Collection<Subscriber> candidatesBehind(LogRecord record, Map<Long, Behind> due) {
+    private Collection<CachedInstance> candidatesBehind(LogRecord record, Map<Long, Behind> due) {
         return subscriptions.matching(record.event()).stream()
                 .filter(one -> {
                     Behind at = due.get(one.no());
@@ -293,7 +293,8 @@ final class QueueDelivery<T> implements Delivery<T> {
                 .toList();
     }
 
-    private Enqueued moved(Map<Long, Behind> due, Set<Long> gone, EnqueuePlan enqueuePlan, long first, long end) {
+    private Enqueued newPositions(
+            Map<Long, Behind> due, Set<Long> gone, EnqueuePlan enqueuePlan, long first, long end) {
         long cursor = cursorState.cursor().position();
         Map<Long, Behind> behind = new HashMap<>(enqueuePlan.lagging());
         Set<Long> joined = new HashSet<>(gone);

@@ -35,10 +35,10 @@ public final class Subscriptions {
     private final Map<String, Function<Payload, Predicate<Event>>> functions;
     private final Codec codec;
 
-    private final Map<Long, Subscriber> all = new HashMap<>();
-    private final Map<String, FilterIndex<Subscriber>> tenants = new HashMap<>();
+    private final Map<Long, CachedInstance> all = new HashMap<>();
+    private final Map<String, FilterIndex<CachedInstance>> tenants = new HashMap<>();
     private final Map<Long, String> unregistered = new HashMap<>();
-    private final DetachedCalls detachedCalls = new DetachedCalls();
+    private final DetachedCallLimiter detachedCallLimiter = new DetachedCallLimiter();
     private long known;
     private long newest;
 
@@ -57,8 +57,8 @@ public final class Subscriptions {
     }
 
     /** Returns the filter calls that the queue's partitions no longer wait for. */
-    DetachedCalls detachedCalls() {
-        return detachedCalls;
+    DetachedCallLimiter detachedCallLimiter() {
+        return detachedCallLimiter;
     }
 
     /**
@@ -96,7 +96,7 @@ public final class Subscriptions {
         if (function != null && !functions.containsKey(function)) {
             unregistered.put(stored.no(), function);
         }
-        Subscriber one = new Subscriber(stored, config(stored), function == null ? null : factory(function));
+        CachedInstance one = new CachedInstance(stored, config(stored), function == null ? null : factory(function));
         all.put(stored.no(), one);
         tenants.computeIfAbsent(stored.tenant(), tenant -> new FilterIndex<>()).put(one, Filter.parse(stored.filter()));
     }
@@ -120,8 +120,8 @@ public final class Subscriptions {
 
     private void remove(Subscription stored) {
         unregistered.remove(stored.no());
-        Subscriber before = all.remove(stored.no());
-        FilterIndex<Subscriber> index = tenants.get(stored.tenant());
+        CachedInstance before = all.remove(stored.no());
+        FilterIndex<CachedInstance> index = tenants.get(stored.tenant());
         if (before != null && index != null) {
             index.remove(before);
             if (index.isEmpty()) {
@@ -131,13 +131,13 @@ public final class Subscriptions {
     }
 
     /** Returns the tenant's instances whose declarative filter accepts an event. Calls no filter functions. */
-    synchronized Collection<Subscriber> matching(Event event) {
-        FilterIndex<Subscriber> index = tenants.get(event.entity().tenant());
+    synchronized Collection<CachedInstance> matching(Event event) {
+        FilterIndex<CachedInstance> index = tenants.get(event.entity().tenant());
         return index == null ? List.of() : index.passing(event);
     }
 
     /** Returns an instance by number, or null if it was removed. */
-    synchronized @Nullable Subscriber find(long no) {
+    synchronized @Nullable CachedInstance find(long no) {
         return all.get(no);
     }
 

@@ -5,11 +5,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Limits the threads that detached {@link FilterCalls} occupy, across the partitions of a queue on this node. The limit
+ * Limits the threads that detached {@link FilterInvoker} occupy, across the partitions of a queue on this node. The limit
  * applies per registered function, so a function that hangs for every instance does not stop instances that use
  * another. Thread-safe.
  */
-final class DetachedCalls {
+final class DetachedCallLimiter {
 
     /** From this many calls on, an instance that hangs in one partition waits in the others too. */
     private static final int SOFT_LIMIT = 32;
@@ -21,20 +21,20 @@ final class DetachedCalls {
     private final Map<Long, Integer> byInstance = new HashMap<>();
     private volatile int total;
 
-    synchronized void add(Subscriber instance) {
+    synchronized void add(CachedInstance instance) {
         byFunction.merge(instance.functionName(), 1, Integer::sum);
         byInstance.merge(instance.no(), 1, Integer::sum);
         total = total + 1;
     }
 
-    synchronized void remove(Subscriber instance) {
+    synchronized void remove(CachedInstance instance) {
         byFunction.computeIfPresent(instance.functionName(), (name, calls) -> calls > 1 ? calls - 1 : null);
         byInstance.computeIfPresent(instance.no(), (no, calls) -> calls > 1 ? calls - 1 : null);
         total = total - 1;
     }
 
     /** Returns whether no further call may begin for the instance. */
-    boolean isReached(Subscriber instance) {
+    boolean isReached(CachedInstance instance) {
         if (total < SOFT_LIMIT) {
             return false;
         }

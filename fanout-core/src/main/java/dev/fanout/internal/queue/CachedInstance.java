@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A node's view of a queue instance. Its declarative filter is held by the index in {@link Subscriptions}. */
-final class Subscriber {
+final class CachedInstance {
 
     private final long no;
     private final long change;
@@ -23,7 +23,8 @@ final class Subscriber {
     private final @Nullable Function<Payload, Predicate<Event>> factory;
     private volatile @Nullable Predicate<Event> function;
 
-    Subscriber(Subscription stored, @Nullable Payload config, @Nullable Function<Payload, Predicate<Event>> factory) {
+    CachedInstance(
+            Subscription stored, @Nullable Payload config, @Nullable Function<Payload, Predicate<Event>> factory) {
         this.no = stored.no();
         this.change = stored.change();
         this.late = stored.late();

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only one thread at a time runs the loop. A detached thread leaves it by {@link Detached} and changes no other state.
  */
-final class FilterCalls {
+final class FilterInvoker {
 
     /** Halved for each call that is already detached, so that many hanging functions do not add up to a long delay. */
     private static final long GRACE = Duration.ofMillis(250).toNanos();
@@ -34,7 +34,7 @@ final class FilterCalls {
     private static final long MIN_GRACE = Duration.ofMillis(10).toNanos();
 
     private final QueueContext queueContext;
-    private final DetachedCalls limit;
+    private final DetachedCallLimiter limiter;
     private final InstanceReporter reports;
     private final Platform platform;
     private final long timeout;
@@ -50,8 +50,8 @@ final class FilterCalls {
     private @Nullable CallWatchdog callWatchdog;
     private boolean deferred;
 
-    /** Registering an instance again creates a new {@link Subscriber}, to which earlier results do not apply. */
-    private record Key(Subscriber instance, Object eventId) {}
+    /** Registering an instance again creates a new {@link CachedInstance}, to which earlier results do not apply. */
+    private record Key(CachedInstance instance, Object eventId) {}
 
     private static final class Call {
         private final Key key;
@@ -75,9 +75,9 @@ final class FilterCalls {
         }
     }
 
-    FilterCalls(QueueContext queueContext, InstanceReporter reports, Platform platform) {
+    FilterInvoker(QueueContext queueContext, InstanceReporter reports, Platform platform) {
         this.queueContext = queueContext;
-        this.limit = queueContext.subscriptions().detachedCalls();
+        this.limiter = queueContext.subscriptions().detachedCallLimiter();
         this.reports = reports;
         this.platform = platform;
         this.timeout = AsyncCalls.nanos(queueContext.settings().handlerTimeout());
@@ -146,19 +146,19 @@ final class FilterCalls {
         current = null;
         call.reportAfter = 2 * timeout;
         running.put(call.key.instance().no(), call);
-        limit.add(call.key.instance());
+        limiter.add(call.key.instance());
         return 0;
     }
 
     /** Returns whether the instance must wait because of detached calls. If so, {@link #poll} asks for another step. */
-    synchronized boolean mustWait(Subscriber instance) {
-        boolean waits = (!running.isEmpty() && running.containsKey(instance.no())) || limit.isReached(instance);
+    synchronized boolean mustWait(CachedInstance instance) {
+        boolean waits = (!running.isEmpty() && running.containsKey(instance.no())) || limiter.isReached(instance);
         deferred |= waits;
         return waits;
     }
 
     /** Returns when the call began whose result {@link #test} will return for this event. */
-    synchronized long begun(Subscriber instance, Event event) {
+    synchronized long begun(CachedInstance instance, Event event) {
         Call done = results.isEmpty() ? null : results.get(new Key(instance, event.id()));
         return done == null ? platform.nanoTime() : done.begun;
     }
@@ -169,7 +169,7 @@ final class FilterCalls {
      * @throws Detached if the call was detached meanwhile
      * @throws Throwable whatever the function threw
      */
-    boolean test(Subscriber instance, Predicate<Event> function, Event event) throws Throwable {
+    boolean test(CachedInstance instance, Predicate<Event> function, Event event) throws Throwable {
         CallWatchdog own = Objects.requireNonNull(callWatchdog);
         Key key = new Key(instance, event.id());
         Call call = takeResult(key);
@@ -203,7 +203,7 @@ final class FilterCalls {
             return;
         }
         running.remove(call.key.instance().no());
-        limit.remove(call.key.instance());
+        limiter.remove(call.key.instance());
         results.put(call.key, call);
         throw new Detached();
     }
@@ -212,7 +212,7 @@ final class FilterCalls {
     NextStep poll() {
         long now = platform.nanoTime();
         long interval = queueContext.settings().reconcileInterval().toNanos();
-        Map<Subscriber, Duration> hanging = new HashMap<>();
+        Map<CachedInstance, Duration> hanging = new HashMap<>();
         long next;
         synchronized (this) {
             results.keySet()

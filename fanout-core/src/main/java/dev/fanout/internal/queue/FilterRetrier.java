@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the instances whose filter functions fail in one partition, and retries their undecided events. */
-final class FilterRetries {
+final class FilterRetrier {
 
     /** A step retries at most this many entities, with at most {@link #PAGE} events each. */
     private static final int MAX_ENTITIES = 64;
@@ -32,7 +32,7 @@ final class FilterRetries {
     /** The latest instance change that was known when the blocks were read. */
     private long asOf = -1;
 
-    FilterRetries(QueueContext queueContext, int partition, Blocks store, Backoff backoff, Platform platform) {
+    FilterRetrier(QueueContext queueContext, int partition, Blocks store, Backoff backoff, Platform platform) {
         this.queueContext = queueContext;
         this.partition = partition;
         this.store = store;
@@ -52,7 +52,7 @@ final class FilterRetries {
     }
 
     private boolean hasChanged(long instance) {
-        Subscriber one = queueContext.subscriptions().find(instance);
+        CachedInstance one = queueContext.subscriptions().find(instance);
         return one != null && one.change() > asOf;
     }
 
@@ -95,7 +95,7 @@ final class FilterRetries {
         int tried = 0;
         NextStep nextStep = NextStep.ON_SIGNAL;
         for (Map.Entry<Long, FilterRetryState> entry : states.entrySet()) {
-            Subscriber one = queueContext.subscriptions().find(entry.getKey());
+            CachedInstance one = queueContext.subscriptions().find(entry.getKey());
             if (one != null && enqueuePlan.mustWait(one)) {
                 continue;
             }
@@ -115,7 +115,7 @@ final class FilterRetries {
     }
 
     /** Drops the events of a removed instance. */
-    private boolean retry(long instance, @Nullable Subscriber one, long entity, EnqueuePlan enqueuePlan) {
+    private boolean retry(long instance, @Nullable CachedInstance one, long entity, EnqueuePlan enqueuePlan) {
         long upTo = 0;
         for (LogRecord record : store.undecided(
                 instance, entity, 0, PAGE, queueContext.memoryBudget().slabBytes())) {
@@ -133,7 +133,7 @@ final class FilterRetries {
     }
 
     /** Re-evaluates the declarative filter, which may have changed. */
-    private boolean wants(Subscriber one, LogRecord record) {
+    private boolean wants(CachedInstance one, LogRecord record) {
         return queueContext.subscriptions().matching(record.event()).stream().anyMatch(other -> other.no() == one.no());
     }
 
