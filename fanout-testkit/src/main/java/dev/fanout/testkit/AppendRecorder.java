@@ -116,7 +116,7 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
         @Override
         public <R> R inTransaction(Work<T, R> work) {
             throw new IllegalStateException(
-                    "an append recorder makes no transaction handles: call append(tx, ..) with one of the test's own");
+                    "an append recorder does not create transaction handles: pass the test's own handle to append(tx, ..)");
         }
 
         private <R> R committed(Function<MemoryTransaction, R> work) {

@@ -61,7 +61,7 @@ public final class ChildJvm implements AutoCloseable {
      */
     public MatchResult awaitLine(String regex, Duration limit) {
         return process.awaitLine(Pattern.compile(regex), limit)
-                .orElseThrow(() -> failure("printed no line with '" + regex + "' within " + limit));
+                .orElseThrow(() -> failure("printed no line matching '" + regex + "' within " + limit));
     }
 
     /**
@@ -103,7 +103,7 @@ public final class ChildJvm implements AutoCloseable {
      * @throws AssertionError if the limit expires first; the message includes the child's output
      */
     public int awaitExit(Duration limit) {
-        return process.awaitExit(limit).orElseThrow(() -> failure("still runs after " + limit));
+        return process.awaitExit(limit).orElseThrow(() -> failure("is still running after " + limit));
     }
 
     /** {@return the standard output and standard error received so far, interleaved} */

@@ -20,7 +20,7 @@ final class Databases {
     private static final String EMPTY = "template0";
 
     /** Work on one connection. */
-    interface Work<R> {
+    interface SqlWork<R> {
         R with(Connection connection) throws SQLException;
     }
 
@@ -56,12 +56,12 @@ final class Databases {
     static List<Backend> backendsAfter(PostgresServer server, String database, Duration grace) {
         long end = System.nanoTime() + grace.toNanos();
         return onMaintenance(server, connection -> {
-            List<Backend> left = listBackends(connection, database);
-            while (!left.isEmpty() && System.nanoTime() < end) {
-                waitALittle(connection);
-                left = listBackends(connection, database);
+            List<Backend> remaining = listBackends(connection, database);
+            while (!remaining.isEmpty() && System.nanoTime() < end) {
+                pauseBriefly(connection);
+                remaining = listBackends(connection, database);
             }
-            return left;
+            return remaining;
         });
     }
 
@@ -88,7 +88,7 @@ final class Databases {
         });
         if (!Path.of(actual).equals(expected)) {
             throw new IllegalStateException(
-                    "Another server answers at " + server + ": its data are in " + actual + ", not in " + expected);
+                    "A different server is running at " + server + ": its data directory is " + actual + ", not " + expected);
         }
     }
 
@@ -109,7 +109,7 @@ final class Databases {
         return List.copyOf(backends);
     }
 
-    private static void waitALittle(Connection connection) throws SQLException {
+    private static void pauseBriefly(Connection connection) throws SQLException {
         try (Statement pause = connection.createStatement()) {
             pause.execute(Sql.named("pause"));
         }
@@ -123,9 +123,9 @@ final class Databases {
         });
     }
 
-    private static <R> R onMaintenance(PostgresServer server, Work<R> work) {
+    private static <R> R onMaintenance(PostgresServer server, SqlWork<R> sqlWork) {
         try (Connection connection = server.connect(server.maintenanceDatabase())) {
-            return work.with(connection);
+            return sqlWork.with(connection);
         } catch (SQLException e) {
             throw new IllegalStateException("Could not administer " + server + ": " + e.getMessage(), e);
         }

@@ -12,7 +12,7 @@ import org.awaitility.core.ConditionTimeoutException;
 /** Waits until the outbox is empty and every child has processed all published events. */
 public final class Drained {
 
-    private static final Duration EVERY = Duration.ofMillis(20);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     private Drained() {}
 
@@ -29,15 +29,15 @@ public final class Drained {
         try {
             Awaitility.await()
                     .pollDelay(Duration.ZERO)
-                    .pollInterval(EVERY)
+                    .pollInterval(POLL_INTERVAL)
                     .atMost(timeout)
                     .until(() -> {
                         Status now = fanout.status();
                         last.set(now);
                         return now.isDrained();
                     });
-        } catch (ConditionTimeoutException late) {
-            throw new AssertionError("not drained after " + timeout + ": " + last.get(), late);
+        } catch (ConditionTimeoutException timedOut) {
+            throw new AssertionError("not drained after " + timeout + ": " + last.get(), timedOut);
         }
         return Objects.requireNonNull(last.get());
     }

@@ -226,7 +226,7 @@ public final class EmbeddedPostgres implements PostgresServer {
         long begin = System.nanoTime();
         PostgresCommand command = new PostgresCommand(binaries.program("postgres"), data(), onPort, settings);
         PostgresProcess launched = PostgresProcess.start(
-                launcher.launching(command.words()), PostgresBinaries.environment(), Duration.ofMinutes(1));
+                launcher.launching(command.arguments()), PostgresBinaries.environment(), Duration.ofMinutes(1));
         try {
             Databases.requireDataDirectory(this, data());
         } catch (RuntimeException e) {

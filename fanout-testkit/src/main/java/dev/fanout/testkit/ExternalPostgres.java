@@ -9,7 +9,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** An externally managed server, identified by a JDBC URL. */
 final class ExternalPostgres implements PostgresServer {
 
-    private static final Pattern FORM = Pattern.compile("(jdbc:postgresql://[^/]+/)([^?]+)(\\?.*)?");
+    private static final Pattern URL_PATTERN = Pattern.compile("(jdbc:postgresql://[^/]+/)([^?]+)(\\?.*)?");
 
     private final String beforeDatabase;
     private final String database;
@@ -18,10 +18,10 @@ final class ExternalPostgres implements PostgresServer {
     private final String password;
 
     ExternalPostgres(String url) {
-        Matcher parts = FORM.matcher(url);
+        Matcher parts = URL_PATTERN.matcher(url);
         if (!parts.matches()) {
             // The message omits the URL, which may contain a password.
-            throw new IllegalStateException("The URL of the tests' server (fanout.test.jdbcUrl) is not of the form"
+            throw new IllegalStateException("The test server URL (fanout.test.jdbcUrl) is not of the form"
                     + " jdbc:postgresql://host:port/database?user=..&password=..");
         }
         PGSimpleDataSource parsed = new PGSimpleDataSource();

@@ -25,13 +25,13 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
     private final Outbox outbox = new StoppableOutbox();
     private final Wakes wakes = new LossyWakes();
     private volatile boolean losing;
-    private volatile Stop stop = Stop.open();
+    private volatile PausePoint pausePoint = PausePoint.open();
 
     /** One pause of the relay. */
-    private record Stop(CountDownLatch reached, CountDownLatch release) {
+    private record PausePoint(CountDownLatch reached, CountDownLatch release) {
 
-        static Stop open() {
-            return new Stop(new CountDownLatch(0), new CountDownLatch(0));
+        static PausePoint open() {
+            return new PausePoint(new CountDownLatch(0), new CountDownLatch(0));
         }
     }
 
@@ -67,14 +67,14 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
      * @return a latch that opens when the relay has paused
      */
     public CountDownLatch stopRelay() {
-        Stop next = new Stop(new CountDownLatch(1), new CountDownLatch(1));
-        stop = next;
+        PausePoint next = new PausePoint(new CountDownLatch(1), new CountDownLatch(1));
+        pausePoint = next;
         return next.reached();
     }
 
     /** Resumes the relay. */
     public void releaseRelay() {
-        stop.release().countDown();
+        pausePoint.release().countDown();
     }
 
     @Override
@@ -108,7 +108,7 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
 
         @Override
         public Publication publish(Request request) {
-            Stop here = stop;
+            PausePoint here = pausePoint;
             here.reached().countDown();
             try {
                 here.release().await();
@@ -138,8 +138,8 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
     private final class LossyWakes implements Wakes {
 
         @Override
-        public void listen(Hearer hearer) {
-            store.wakes().listen(new Lossy(hearer));
+        public void listen(Hearer listener) {
+            store.wakes().listen(new LossyListener(listener));
         }
 
         @Override
@@ -169,62 +169,62 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
     }
 
     /** Forwards notifications unless they are being dropped. */
-    private final class Lossy implements Wakes.Hearer {
+    private final class LossyListener implements Wakes.Hearer {
 
-        private final Wakes.Hearer hearer;
+        private final Wakes.Hearer listener;
 
-        Lossy(Wakes.Hearer hearer) {
-            this.hearer = hearer;
+        LossyListener(Wakes.Hearer listener) {
+            this.listener = listener;
         }
 
         @Override
         public void appended(int lane) {
             if (!losing) {
-                hearer.appended(lane);
+                listener.appended(lane);
             }
         }
 
         @Override
         public void published() {
             if (!losing) {
-                hearer.published();
+                listener.published();
             }
         }
 
         @Override
         public void released() {
-            hearer.released();
+            listener.released();
         }
 
         @Override
         public void asked() {
             if (!losing) {
-                hearer.asked();
+                listener.asked();
             }
         }
 
         @Override
         public void called(Wakes.Awaited awaited) {
             if (!losing) {
-                hearer.called(awaited);
+                listener.called(awaited);
             }
         }
 
         @Override
         public void answered(Wakes.Awaited awaited) {
             if (!losing) {
-                hearer.answered(awaited);
+                listener.answered(awaited);
             }
         }
 
         @Override
         public void connected() {
-            hearer.connected();
+            listener.connected();
         }
 
         @Override
         public void disconnected() {
-            hearer.disconnected();
+            listener.disconnected();
         }
     }
 }

@@ -14,8 +14,8 @@ import java.util.Map;
  */
 record PostgresCommand(Path program, Path data, int port, Map<String, String> settings) {
 
-    List<String> words() {
-        List<String> words = new ArrayList<>(List.of(
+    List<String> arguments() {
+        List<String> arguments = new ArrayList<>(List.of(
                 program.toString(),
                 "-D",
                 data.toString(),
@@ -33,7 +33,7 @@ record PostgresCommand(Path program, Path data, int port, Map<String, String> se
                 "logging_collector=off",
                 "-c",
                 "log_destination=stderr"));
-        settings.forEach((name, value) -> words.addAll(List.of("-c", name + "=" + value)));
-        return words;
+        settings.forEach((name, value) -> arguments.addAll(List.of("-c", name + "=" + value)));
+        return arguments;
     }
 }

@@ -5,7 +5,7 @@ import dev.fanout.Codec;
 import dev.fanout.Settings;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spi.Declaration;
-import dev.fanout.testkit.internal.ThreadWatch;
+import dev.fanout.testkit.internal.ThreadLeakDetector;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -112,7 +112,7 @@ public final class PostgresExtension implements BeforeAllCallback, AfterAllCallb
             return;
         }
         TestDatabase database = template(context).newDatabase();
-        store.put(ClassScope.class, new ClassScope(context.getUniqueId(), database, ThreadWatch.begin()));
+        store.put(ClassScope.class, new ClassScope(context.getUniqueId(), database, ThreadLeakDetector.begin()));
     }
 
     @Override
@@ -146,7 +146,7 @@ public final class PostgresExtension implements BeforeAllCallback, AfterAllCallb
         ClassScope scope = context.getStore(NAMESPACE).get(ClassScope.class, ClassScope.class);
         if (scope == null) {
             throw new IllegalStateException(
-                    "A PostgresExtension in a field must be static: the database is the class's");
+                    "A PostgresExtension field must be static, because the database is shared by the test class");
         }
         return scope;
     }
@@ -164,16 +164,16 @@ public final class PostgresExtension implements BeforeAllCallback, AfterAllCallb
 
     private record TemplateKey(Durability durability, String name) {}
 
-    private record ClassScope(String owner, TestDatabase database, ThreadWatch threads) {
+    private record ClassScope(String owner, TestDatabase database, ThreadLeakDetector threads) {
 
         void end() {
             database.disconnect();
             List<Backend> backends = Databases.backendsAfter(database.server(), database.name(), GRACE);
-            List<Thread> left = threads.leftAfter(GRACE);
+            List<Thread> leaked = threads.leftAfter(GRACE);
             database.close();
-            if (!backends.isEmpty() || !left.isEmpty()) {
+            if (!backends.isEmpty() || !leaked.isEmpty()) {
                 throw new AssertionError(
-                        "The test class left behind:\n" + describe(backends) + ThreadWatch.describe(left));
+                        "The test class left behind:\n" + describe(backends) + ThreadLeakDetector.describe(leaked));
             }
         }
 

@@ -109,9 +109,9 @@ public abstract class ProjectionContract {
         deliver(projection, event(PUMP, 1));
         Object first = read(PUMP);
         deliver(projection, event(PUMP, 2));
-        assertThat(first).as("what the store shows after version 1").isNotNull();
+        assertThat(first).as("the stored state after version 1").isNotNull();
         assertThat(read(PUMP))
-                .as("what the store shows after version 2")
+                .as("the stored state after version 2")
                 .isNotNull()
                 .isNotEqualTo(first);
     }
@@ -146,8 +146,8 @@ public abstract class ProjectionContract {
         for (Event event : history) {
             redeliver(projection, event);
         }
-        assertThat(read(PUMP)).as("what the store shows after a repeat").isEqualTo(pump);
-        assertThat(readAll()).as("the store as a whole after a repeat").isEqualTo(all);
+        assertThat(read(PUMP)).as("the stored state after a redelivery").isEqualTo(pump);
+        assertThat(readAll()).as("the whole store after a redelivery").isEqualTo(all);
     }
 
     @Test
@@ -178,7 +178,7 @@ public abstract class ProjectionContract {
         deliverAll(projection, history);
         assertThat(read(PUMP)).as("after the replay").isEqualTo(pump);
         assertThat(read(VALVE)).as("after the replay").isEqualTo(valve);
-        assertThat(readAll()).as("the store as a whole after the replay").isEqualTo(all);
+        assertThat(readAll()).as("the whole store after the replay").isEqualTo(all);
     }
 
     @Test
@@ -187,7 +187,7 @@ public abstract class ProjectionContract {
         deliver(projection, event(PUMP, 1));
         breakStore();
         assertThat(isAcknowledged(projection, event(PUMP, 2)))
-                .as("acknowledged although the store took nothing")
+                .as("acknowledged although nothing was stored")
                 .isFalse();
         mendStore();
         deliver(projection, event(PUMP, 2));

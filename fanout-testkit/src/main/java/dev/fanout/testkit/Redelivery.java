@@ -78,7 +78,7 @@ public final class Redelivery implements Projection {
         for (Event event : events) {
             Outcome outcome = projection.apply(event);
             if (!outcome.acknowledged()) {
-                throw new AssertionError("delivered again, " + event + " was not acknowledged: " + outcome);
+                throw new AssertionError("redelivered event " + event + " was not acknowledged: " + outcome);
             }
         }
     }

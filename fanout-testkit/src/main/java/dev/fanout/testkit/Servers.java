@@ -26,7 +26,7 @@ final class Servers {
         try {
             return DockerPostgres.start(image, durability);
         } catch (RuntimeException noContainer) {
-            LOG.warn("image={} can't be started, so the tests get the embedded PostgreSQL", image, noContainer);
+            LOG.warn("image={} cannot be started; falling back to the embedded PostgreSQL", image, noContainer);
             return embedded(durability);
         }
     }

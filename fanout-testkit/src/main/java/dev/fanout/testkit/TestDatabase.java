@@ -28,7 +28,7 @@ public final class TestDatabase implements AutoCloseable {
     private final String name;
     private final @Nullable String template;
     private final DataSource dataSource;
-    private final KeptConnection reader;
+    private final ReusableConnection reader;
     private final Queue<HikariDataSource> pools = new ConcurrentLinkedQueue<>();
 
     TestDatabase(PostgresServer server, String name, @Nullable String template) {
@@ -36,7 +36,7 @@ public final class TestDatabase implements AutoCloseable {
         this.name = name;
         this.template = template;
         this.dataSource = server.dataSource(name);
-        this.reader = new KeptConnection(dataSource);
+        this.reader = new ReusableConnection(dataSource);
     }
 
     /** {@return the server that hosts this database} */
@@ -159,7 +159,7 @@ public final class TestDatabase implements AutoCloseable {
      */
     public List<String> column(String sql, @Nullable Object... parameters) {
         try {
-            return reader.lend(connection -> read(connection, sql, parameters));
+            return reader.withConnection(connection -> read(connection, sql, parameters));
         } catch (SQLException e) {
             throw failed(sql, e);
         }
@@ -193,7 +193,7 @@ public final class TestDatabase implements AutoCloseable {
      */
     public void reset() {
         if (template == null) {
-            throw new IllegalStateException(this + " was not made here, so nobody knows what it was");
+            throw new IllegalStateException(this + " cannot be reset, because it was not created through this handle");
         }
         Databases.drop(server, name);
         Databases.copy(server, template, name);

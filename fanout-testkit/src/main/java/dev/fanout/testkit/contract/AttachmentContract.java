@@ -31,10 +31,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code Attachments}. */
-abstract class AttachmentContract<T> extends AttachedScene<T> {
+abstract class AttachmentContract<T> extends AttachmentFixture<T> {
 
     @Test
-    void children_are_listed_by_name_whoever_declared_them() throws Exception {
+    void children_of_all_processes_are_listed_by_name() throws Exception {
         attachments.attach(child("all", "assets", true));
 
         assertThat(anotherNode().attachments().all())
@@ -65,14 +65,14 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
     }
 
     @Test
-    void a_child_that_is_attached_otherwise_is_refused() {
+    void a_child_attached_with_other_settings_is_refused() {
         assertThatThrownBy(() -> attachments.attach(child("search", "audit", true)))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("search", "assets", "audit");
     }
 
     @Test
-    void a_child_that_is_detached_stays_so_whoever_declares_it() throws Exception {
+    void a_detached_child_stays_detached_when_it_is_declared() throws Exception {
         assertThat(attachments.detach("search")).isTrue();
         assertThat(attachments.detach("search")).isFalse();
 
@@ -84,11 +84,11 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
     }
 
     @Test
-    void a_child_that_is_attached_again_has_another_number_and_epoch_and_no_past() throws Exception {
+    void a_reattached_child_has_a_new_number_and_epoch_and_no_earlier_state() throws Exception {
         publishThree();
         Attachment before = stored("search").attachment();
         Lease lease = take("child/search/0");
-        store.cursors().advance(step(lease, before, 1, Counts.NONE));
+        store.cursors().advance(checkpoint(lease, before, 1, Counts.NONE));
         attachments.detach("search");
 
         assertThat(attachments.attach(child("search", "assets", true))).isTrue();
@@ -101,28 +101,28 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
     }
 
     @Test
-    void a_late_save_of_an_owner_from_before_writes_nothing() throws Exception {
+    void a_late_checkpoint_of_a_previous_owner_writes_nothing() throws Exception {
         publishThree();
         Attachment before = stored("search").attachment();
         Lease lease = take("child/search/0");
 
         attachments.detach("search");
-        assertThatThrownBy(() -> store.cursors().advance(step(lease, before, 1, Counts.NONE)))
+        assertThatThrownBy(() -> store.cursors().advance(checkpoint(lease, before, 1, Counts.NONE)))
                 .isInstanceOf(FencedException.class);
         attachments.attach(child("search", "assets", true));
-        assertThatThrownBy(() -> store.cursors().advance(step(lease, before, 1, Counts.NONE)))
+        assertThatThrownBy(() -> store.cursors().advance(checkpoint(lease, before, 1, Counts.NONE)))
                 .isInstanceOf(FencedException.class);
 
         Attachment after = stored("search").attachment();
         Lease next = take("child/search/0");
-        assertThatThrownBy(() -> store.cursors().advance(step(next, before, 1, Counts.NONE)))
+        assertThatThrownBy(() -> store.cursors().advance(checkpoint(next, before, 1, Counts.NONE)))
                 .isInstanceOf(FencedException.class);
-        store.cursors().advance(step(next, after, 1, Counts.NONE));
+        store.cursors().advance(checkpoint(next, after, 1, Counts.NONE));
         assertThat(next.token()).isGreaterThan(lease.token());
     }
 
     @Test
-    void detaching_ends_every_ownership_of_the_child_under_a_higher_token_and_no_other() {
+    void detaching_revokes_only_the_leases_of_that_child() {
         Lease lease = take("child/search/1");
         Lease other = take("child/table/1");
         attachments.detach("search");
@@ -132,12 +132,12 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
                 .isEqualTo(new Held("child/table/1", OptionalLong.of(other.node()), other.token()));
         long node = store.leases().join("late", Duration.ofSeconds(10), Set.of("search"));
         assertThat(store.leases().take("child/search/0", 0, node))
-                .as("one that was never taken")
+                .as("a lease that was never taken")
                 .isEmpty();
     }
 
     @Test
-    void of_many_that_detach_and_attach_at_once_one_epoch_is_left() throws Exception {
+    void concurrent_detaches_and_attaches_leave_one_epoch() throws Exception {
         CyclicBarrier together = new CyclicBarrier(4);
         List<Future<Integer>> changes = IntStream.range(0, 4)
                 .mapToObj(nth -> inBackground(() -> {
@@ -165,7 +165,7 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
     }
 
     @Test
-    void a_child_stands_still_and_goes_on_where_it_stood() {
+    void a_paused_child_resumes_at_its_cursor() {
         Attachment before = stored("search").attachment();
         assertThat(attachments.pause("search", true)).isTrue();
         assertThat(attachments.pause("search", true)).isFalse();
@@ -182,7 +182,7 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
         assertThat(stored("search").attachment()).isEqualTo(before);
         attachments.detach("search");
         assertThat(attachments.pause("search", true)).isFalse();
-        assertThat(attachments.pause("nobody", true)).isFalse();
+        assertThat(attachments.pause("unknown", true)).isFalse();
     }
 
     @Test
@@ -200,7 +200,7 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
     }
 
     @Test
-    void a_delay_beyond_what_the_stream_keeps_is_refused_with_the_rule() {
+    void a_delay_beyond_the_retention_is_refused_with_the_rule() {
         Declaration.Child late = new Declaration.Child(
                 "late", "assets", "PLAIN", null, Duration.ofDays(7), null, false, "00000000000000c1");
         assertThatThrownBy(() -> attachments.attach(late))
@@ -216,11 +216,11 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
     }
 
     @Test
-    void a_loss_marks_the_child_in_the_step_that_counts_it() throws Exception {
+    void a_loss_marks_the_child_in_the_checkpoint_that_counts_it() throws Exception {
         publishThree();
         Attachment search = stored("search").attachment();
         Lease lease = take("child/search/0");
-        store.cursors().advance(step(lease, search, 2, new Counts(0, 0, 0, 0, 0, 0, 2)));
+        store.cursors().advance(checkpoint(lease, search, 2, new Counts(0, 0, 0, 0, 0, 0, 2)));
 
         assertThat(stored("search").needsRebuild()).isTrue();
         assertThat(stored("table").needsRebuild()).isFalse();
@@ -230,7 +230,7 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
     }
 
     @Test
-    void a_restore_begins_another_incarnation_that_marks_foreign_stores_and_ends_every_ownership() {
+    void a_restore_begins_an_incarnation_marks_external_stores_and_revokes_all_leases() {
         Lease owned = take("child/search/0");
         takeLane();
         assertThat(store.attachments().restored("no sign of it", false)).isFalse();
@@ -249,7 +249,7 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
 
     /** The old owner may be in the middle of a call, so an immediate takeover would allow concurrent writes. */
     @Test
-    void an_owner_that_others_have_stopped_is_known_until_it_gives_the_partition_back_or_takes_it_again() {
+    void a_revoked_owner_is_reported_until_it_releases_or_reacquires_the_partition() {
         Lease owned = take("child/search/0");
         int partitions =
                 store.leases().survey().layout().stream("assets").orElseThrow().partitions();
@@ -273,7 +273,7 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
     }
 
     @Test
-    void a_queue_or_a_stream_is_not_rebuilt_whatever_who_asks_takes_it_for() {
+    void a_queue_or_a_stream_is_not_rebuilt_whatever_kind_the_caller_declares() {
         attachments.attach(new Declaration.Child(
                 "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000d6"));
         attachments.attach(new Declaration.Child("lines", "assets", "QUEUE", true, "00000000000000d7"));
@@ -333,14 +333,14 @@ abstract class AttachmentContract<T> extends AttachedScene<T> {
     }
 
     @Test
-    void a_sweep_removes_what_is_over_and_nothing_else() throws Exception {
+    void a_sweep_removes_only_ended_attachments() throws Exception {
         publishThree();
         Attachment over = stored("search").attachment();
         Attachment kept = stored("table").attachment();
         long entity = entityNo();
         Lease ended = take("child/search/0");
-        store.cursors().advance(step(ended, over, 1, Counts.NONE));
-        store.cursors().advance(step(take("child/table/0"), kept, 1, Counts.NONE));
+        store.cursors().advance(checkpoint(ended, over, 1, Counts.NONE));
+        store.cursors().advance(checkpoint(take("child/table/0"), kept, 1, Counts.NONE));
         attachments.detach("search");
         store.leases().release(new Lease(ended.resource(), ended.node(), ended.token() + 1));
 

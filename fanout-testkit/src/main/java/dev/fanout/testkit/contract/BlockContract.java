@@ -18,37 +18,37 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests entities that are blocked for one queue instance, and their undecided events. */
-abstract class BlockContract<T> extends LineScene<T> {
+abstract class BlockContract<T> extends QueueFixture<T> {
 
     private static final String ID = "picky";
 
     private Blocks blocks;
-    private long line;
+    private long instanceNo;
     private long entity;
 
     @BeforeEach
     void register() {
         blocks = store.queues().blocks();
-        line = filled(InstanceSpec.of(ID), List.of());
+        instanceNo = registerAndEnqueue(InstanceSpec.of(ID), List.of());
         entity = read(assets(0)).get(0).entityNo();
     }
 
     @Test
-    void undecided_events_are_kept_once_in_version_order_and_out_of_the_line() {
+    void undecided_events_are_stored_once_in_version_order_outside_the_instance_queue() {
         block(false);
         Block block = block(false);
 
         assertThat(blocks.of(QUEUE, 0)).containsExactly(block);
         assertThat(blocks.of(QUEUE, 1)).isEmpty();
         assertThat(undecided()).containsExactly(1L, 2L, 3L);
-        assertThat(claim(line, 9)).isEmpty();
+        assertThat(claim(instanceNo, 9)).isEmpty();
     }
 
     @Test
     void the_first_undecided_event_is_read_however_large_it_is() {
         block(false);
 
-        assertThat(blocks.undecided(line, entity, 1, 9, 1))
+        assertThat(blocks.undecided(instanceNo, entity, 1, 9, 1))
                 .extracting(one -> one.event().version())
                 .containsExactly(2L);
     }
@@ -67,7 +67,7 @@ abstract class BlockContract<T> extends LineScene<T> {
     }
 
     @Test
-    void people_change_no_block_that_its_owner_still_tries() {
+    void operators_cannot_change_a_block_that_its_owner_still_retries() {
         block(false);
 
         assertThat(blocks.parked(QUEUE, TENANT, ID, 9)).isEmpty();
@@ -76,7 +76,7 @@ abstract class BlockContract<T> extends LineScene<T> {
     }
 
     @Test
-    void a_requeue_hands_a_parked_entity_back_with_its_events() {
+    void a_requeue_unparks_an_entity_with_its_events() {
         block(true);
         assertThat(blocks.parked(QUEUE, TENANT, ID, 9)).hasSize(1);
 
@@ -86,7 +86,7 @@ abstract class BlockContract<T> extends LineScene<T> {
     }
 
     @Test
-    void a_discard_hands_it_back_without_them() {
+    void a_discard_unparks_an_entity_without_its_events() {
         block(true);
 
         assertThat(unpark(Wish.DISCARD)).isEqualTo(1);
@@ -95,33 +95,33 @@ abstract class BlockContract<T> extends LineScene<T> {
     }
 
     @Test
-    void an_owner_can_have_come_as_far_as_records_are_due() {
+    void the_horizon_of_a_queue_follows_the_last_due_record() {
         assertThat(store.queues().horizon(queue, 0))
                 .isEqualTo(read(assets(0)).get(8).position() + 1);
     }
 
     private Block block(boolean parked) {
-        Block block = new Block(line, entity, 2, parked, "broken");
+        Block block = new Block(instanceNo, entity, 2, parked, "broken");
         List<LogRecord> records =
                 read(assets(0)).stream().filter(one -> one.entityNo() == entity).toList();
-        change(new Blocks.Changes(List.of(block), items(line, records), List.of()));
+        change(new Blocks.Changes(List.of(block), items(instanceNo, records), List.of()));
         return block;
     }
 
     private void decide(long upTo) {
-        change(new Blocks.Changes(List.of(), List.of(), List.of(new Decided(line, entity, upTo))));
+        change(new Blocks.Changes(List.of(), List.of(), List.of(new Decided(instanceNo, entity, upTo))));
     }
 
     private void change(Blocks.Changes changes) {
         enqueue(new Enqueued(List.of(), List.of(), Set.of(), changes, Map.of()));
     }
 
-    private long unpark(Wish wish) {
-        return blocks.unpark(QUEUE, TENANT, ID, Optional.empty(), wish);
+    private long unpark(Wish action) {
+        return blocks.unpark(QUEUE, TENANT, ID, Optional.empty(), action);
     }
 
     private List<Long> undecided() {
-        return blocks.undecided(line, entity, 0, 9, Integer.MAX_VALUE).stream()
+        return blocks.undecided(instanceNo, entity, 0, 9, Integer.MAX_VALUE).stream()
                 .map(one -> one.event().version())
                 .toList();
     }

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests claims, acknowledgements and the other outcomes of queue items. */
-abstract class ClaimContract<T> extends LineScene<T> {
+abstract class ClaimContract<T> extends QueueFixture<T> {
 
     private static List<Claim> first(List<Claim> claimed, int count) {
         return claimed.subList(0, count);
@@ -36,27 +36,27 @@ abstract class ClaimContract<T> extends LineScene<T> {
 
     @Test
     void an_actor_gets_one_item_at_a_time_in_order() {
-        long line = filled(InstanceSpec.of("actor"));
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
         List<String> seen = new ArrayList<>();
         for (int i = 0; i < 9; i++) {
-            List<Claim> one = claim(line, 10);
+            List<Claim> one = claim(instanceNo, 10);
             assertThat(one).hasSize(1);
-            assertThat(claim(line, 10)).isEmpty();
-            assertThat(claims.claimPlain(List.of(line), 10, MINUTE)).isEmpty();
+            assertThat(claim(instanceNo, 10)).isEmpty();
+            assertThat(claims.claimPlain(List.of(instanceNo), 10, MINUTE)).isEmpty();
             assertThat(claims.acknowledge(one)).isEmpty();
             seen.addAll(names(one));
         }
         assertThat(seen).containsExactly("a1", "b1", "c1", "a2", "b2", "c2", "a3", "b3", "c3");
-        assertThat(claim(line, 10)).isEmpty();
+        assertThat(claim(instanceNo, 10)).isEmpty();
     }
 
     @Test
     void a_claim_after_a_restore_raises_the_generation_and_its_events_carry_the_incarnation() {
-        long line = filled(InstanceSpec.of("actor"));
-        claims.acknowledge(claim(line, 1));
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
+        claims.acknowledge(claim(instanceNo, 1));
         long before = claims.generation();
         store.attachments().restored("told", true);
-        List<Claim> claimed = claim(line, 1);
+        List<Claim> claimed = claim(instanceNo, 1);
 
         // a store that keeps the default generation predates both promises
         assumeTrue(tracksRestores());
@@ -72,12 +72,12 @@ abstract class ClaimContract<T> extends LineScene<T> {
     }
 
     @Test
-    void plain_lines_are_claimed_in_turn_until_there_is_enough() {
-        long first = filled(InstanceSpec.of("first").inFlight(100));
-        long actor = filled(InstanceSpec.of("actor"));
-        long last = filled(InstanceSpec.of("last").inFlight(4));
+    void fifo_instances_are_bulk_claimed_in_turn_up_to_the_limit() {
+        long first = registerAndEnqueue(InstanceSpec.of("first").inFlight(100));
+        long actor = registerAndEnqueue(InstanceSpec.of("actor"));
+        long last = registerAndEnqueue(InstanceSpec.of("last").inFlight(4));
         // the first claim makes an instance queue eligible for bulk claims
-        List.of(first, actor, last).forEach(line -> claims.acknowledge(claim(line, 1)));
+        List.of(first, actor, last).forEach(instanceNo -> claims.acknowledge(claim(instanceNo, 1)));
 
         List<Claim> claimed = claims.claimPlain(List.of(first, actor, last), 12, MINUTE);
         assertThat(claimed.stream().map(Claim::line))
@@ -89,56 +89,56 @@ abstract class ClaimContract<T> extends LineScene<T> {
 
     @Test
     void with_more_in_flight_the_events_of_an_entity_stay_with_one_consumer() {
-        long line = filled(InstanceSpec.of("many").inFlight(5));
-        List<Claim> mine = claim(line, 2);
-        List<Claim> others = claim(line, 10);
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("many").inFlight(5));
+        List<Claim> mine = claim(instanceNo, 2);
+        List<Claim> others = claim(instanceNo, 10);
         assertThat(names(mine)).containsExactly("a1", "b1");
         assertThat(names(others)).containsExactly("c1", "c2", "c3");
-        assertThat(claim(line, 10)).isEmpty();
+        assertThat(claim(instanceNo, 10)).isEmpty();
 
         claims.acknowledge(first(mine, 1));
-        assertThat(names(claim(line, 10))).containsExactly("a2");
+        assertThat(names(claim(instanceNo, 10))).containsExactly("a2");
     }
 
     @Test
-    void a_line_with_items_left_behind_those_in_flight_is_not_plain_when_these_are_done() {
-        long line = filled(InstanceSpec.of("many").inFlight(5));
-        List<Claim> both = new ArrayList<>(claim(line, 2));
-        both.addAll(claim(line, 10));
+    void an_instance_with_skipped_items_is_not_bulk_claimed_when_those_in_flight_finish() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("many").inFlight(5));
+        List<Claim> both = new ArrayList<>(claim(instanceNo, 2));
+        both.addAll(claim(instanceNo, 10));
         assertThat(claims.acknowledge(both)).isEmpty();
 
-        assertThat(claims.claimPlain(List.of(line), 10, MINUTE)).isEmpty();
-        assertThat(names(claim(line, 10))).containsExactly("a2", "b2", "a3", "b3");
+        assertThat(claims.claimPlain(List.of(instanceNo), 10, MINUTE)).isEmpty();
+        assertThat(names(claim(instanceNo, 10))).containsExactly("a2", "b2", "a3", "b3");
     }
 
     @Test
     void the_newest_comes_first_where_the_policy_says_so() {
-        long line = filled(InstanceSpec.of("stack").policy(Policy.LIFO).inFlight(4));
-        List<Claim> newest = claim(line, 2);
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("stack").policy(Policy.LIFO).inFlight(4));
+        List<Claim> newest = claim(instanceNo, 2);
         assertThat(names(newest)).containsExactlyInAnyOrder("c3", "b3");
-        assertThat(names(claim(line, 10))).containsExactlyInAnyOrder("a3", "c2");
+        assertThat(names(claim(instanceNo, 10))).containsExactlyInAnyOrder("a3", "c2");
         claims.acknowledge(newest);
-        assertThat(names(claim(line, 1))).containsExactly("b2");
+        assertThat(names(claim(instanceNo, 1))).containsExactly("b2");
     }
 
     @Test
-    void without_an_order_each_comes_once() {
-        long line = filled(InstanceSpec.of("bag").policy(Policy.RANDOM).inFlight(3));
+    void without_an_order_each_item_is_claimed_once() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("bag").policy(Policy.RANDOM).inFlight(3));
         Set<String> seen = new HashSet<>();
         for (int i = 0; i < 3; i++) {
-            List<Claim> some = claim(line, 10);
+            List<Claim> some = claim(instanceNo, 10);
             seen.addAll(names(some));
             claims.acknowledge(some);
         }
         assertThat(seen).hasSize(9);
-        assertThat(claim(line, 10)).isEmpty();
+        assertThat(claim(instanceNo, 10)).isEmpty();
     }
 
     @Test
-    void who_comes_after_its_lease_was_given_on_has_lost_and_nothing_is_acknowledged_twice() {
-        long line = filled(InstanceSpec.of("actor"));
-        List<Claim> late = claims.claim(List.of(line), 1, AT_ONCE, ATTEMPTS);
-        List<Claim> again = claim(line, 1);
+    void a_consumer_whose_item_was_reclaimed_loses_it_and_nothing_is_acknowledged_twice() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
+        List<Claim> late = claims.claim(List.of(instanceNo), 1, AT_ONCE, ATTEMPTS);
+        List<Claim> again = claim(instanceNo, 1);
         assertThat(names(again)).isEqualTo(names(late));
         assertThat(again).extracting(Claim::attempt).containsExactly(2);
 
@@ -150,22 +150,22 @@ abstract class ClaimContract<T> extends LineScene<T> {
     }
 
     @Test
-    void a_lease_that_is_over_and_not_given_on_is_still_good() {
-        long line = filled(InstanceSpec.of("actor"));
-        List<Claim> late = claims.claim(List.of(line), 1, AT_ONCE, ATTEMPTS);
+    void an_expired_lease_is_valid_until_the_item_is_reclaimed() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
+        List<Claim> late = claims.claim(List.of(instanceNo), 1, AT_ONCE, ATTEMPTS);
         assertThat(claims.acknowledge(late)).isEmpty();
-        assertThat(names(claim(line, 1))).containsExactly("b1");
+        assertThat(names(claim(instanceNo, 1))).containsExactly("b1");
     }
 
     @Test
-    void what_is_given_back_holds_back_its_entity_and_no_other() {
-        long line = filled(InstanceSpec.of("actor"));
-        List<Claim> first = claim(line, 1);
+    void a_released_item_blocks_only_its_own_entity() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
+        List<Claim> first = claim(instanceNo, 1);
         assertThat(claims.hold(first, new Holding(false, MINUTE, false, 0, null)))
                 .isEmpty();
 
         List<String> others = new ArrayList<>();
-        for (List<Claim> next = claim(line, 1); !next.isEmpty(); next = claim(line, 1)) {
+        for (List<Claim> next = claim(instanceNo, 1); !next.isEmpty(); next = claim(instanceNo, 1)) {
             others.addAll(names(next));
             claims.acknowledge(next);
         }
@@ -174,76 +174,76 @@ abstract class ClaimContract<T> extends LineScene<T> {
     }
 
     @Test
-    void what_waited_behind_follows_in_order() {
-        long line = filled(InstanceSpec.of("many").inFlight(9));
-        List<Claim> three = claim(line, 3);
+    void blocked_items_follow_in_order() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("many").inFlight(9));
+        List<Claim> three = claim(instanceNo, 3);
         claims.hold(first(three, 1), new Holding(false, Duration.ZERO, false, 0, null));
         claims.acknowledge(three.subList(1, 3));
 
-        List<Claim> next = claim(line, 9);
+        List<Claim> next = claim(instanceNo, 9);
         assertThat(names(next)).containsExactly("a1", "b2", "c2", "b3", "c3");
         assertThat(next.get(0).attempt()).isEqualTo(2);
         assertThat(claims.acknowledge(next)).isEmpty();
-        List<Claim> second = claim(line, 9);
+        List<Claim> second = claim(instanceNo, 9);
         assertThat(names(second)).containsExactly("a2");
         claims.acknowledge(second);
-        assertThat(names(claim(line, 9))).containsExactly("a3");
+        assertThat(names(claim(instanceNo, 9))).containsExactly("a3");
     }
 
     @Test
-    void after_the_last_attempt_an_item_is_dead_holds_nothing_back_and_can_come_again() {
-        long line = filled(InstanceSpec.of("actor"));
-        claims.hold(claim(line, 1), FAILED);
-        List<Claim> last = claim(line, 1);
+    void after_the_last_attempt_an_item_is_dead_blocks_nothing_and_can_be_requeued() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
+        claims.hold(claim(instanceNo, 1), FAILED);
+        List<Claim> last = claim(instanceNo, 1);
         assertThat(names(last)).containsExactly("a1");
         claims.hold(last, FAILED);
 
-        List<Dead> dead = claims.dead(List.of(line), 10);
+        List<Dead> dead = claims.dead(List.of(instanceNo), 10);
         assertThat(names(dead.stream().map(Dead::claim).toList())).containsExactly("a1");
         assertThat(dead.get(0).cause()).isEqualTo("broken");
         assertThat(dead.get(0).claim().attempt()).isEqualTo(2);
         assertThat(depth("actor").dead()).isEqualTo(1);
-        List<Claim> next = claim(line, 1);
+        List<Claim> next = claim(instanceNo, 1);
         assertThat(names(next)).containsExactly("b1");
         claims.acknowledge(next);
 
-        assertThat(claims.requeue(line, Optional.empty())).isEqualTo(1);
-        List<Claim> revived = claim(line, 1);
+        assertThat(claims.requeue(instanceNo, Optional.empty())).isEqualTo(1);
+        List<Claim> revived = claim(instanceNo, 1);
         assertThat(names(revived)).containsExactly("a1");
         claims.hold(revived, FAILED);
-        assertThat(claims.dead(List.of(line), 10)).isEmpty();
+        assertThat(claims.dead(List.of(instanceNo), 10)).isEmpty();
     }
 
     @Test
-    void leases_that_end_count_as_failures() {
-        long line = filled(InstanceSpec.of("actor"));
-        claims.claim(List.of(line), 1, AT_ONCE, ATTEMPTS);
-        claims.claim(List.of(line), 1, AT_ONCE, ATTEMPTS);
-        assertThat(names(claim(line, 1))).containsExactly("b1");
-        assertThat(claims.dead(List.of(line), 10)).hasSize(1);
+    void expired_leases_count_as_failures() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
+        claims.claim(List.of(instanceNo), 1, AT_ONCE, ATTEMPTS);
+        claims.claim(List.of(instanceNo), 1, AT_ONCE, ATTEMPTS);
+        assertThat(names(claim(instanceNo, 1))).containsExactly("b1");
+        assertThat(claims.dead(List.of(instanceNo), 10)).hasSize(1);
     }
 
     @Test
-    void an_item_can_be_kept_for_longer_and_given_up_at_once() {
-        long line = filled(InstanceSpec.of("actor"));
-        List<Claim> kept = claims.claim(List.of(line), 1, AT_ONCE, ATTEMPTS);
+    void an_item_can_be_extended_and_failed_immediately() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
+        List<Claim> kept = claims.claim(List.of(instanceNo), 1, AT_ONCE, ATTEMPTS);
         assertThat(claims.hold(kept, new Holding(true, MINUTE, false, 0, null))).isEmpty();
-        assertThat(claim(line, 1)).isEmpty();
+        assertThat(claim(instanceNo, 1)).isEmpty();
         assertThat(claims.acknowledge(kept)).isEmpty();
 
-        claims.hold(claim(line, 1), new Holding(false, Duration.ZERO, true, 0, "hopeless"));
-        assertThat(claims.dead(List.of(line), 10)).extracting(Dead::cause).containsExactly("hopeless");
+        claims.hold(claim(instanceNo, 1), new Holding(false, Duration.ZERO, true, 0, "hopeless"));
+        assertThat(claims.dead(List.of(instanceNo), 10)).extracting(Dead::cause).containsExactly("hopeless");
     }
 
     @Test
-    void lines_with_something_in_them_are_found_and_counted() {
-        long full = filled(InstanceSpec.of("full"));
-        long empty = filled(InstanceSpec.of("empty"), List.of());
+    void instances_with_items_are_found_and_counted() {
+        long full = registerAndEnqueue(InstanceSpec.of("full"));
+        long empty = registerAndEnqueue(InstanceSpec.of("empty"), List.of());
         claims.hold(claim(full, 1), new Holding(false, Duration.ZERO, false, 0, null));
         assertThat(claims.lines(QUEUE, 0, 10)).containsExactly(new Line(full, TENANT, "full"));
         assertThat(claims.lines(QUEUE, full, 10)).isEmpty();
-        assertThat(claims.lines("nobody", 0, 10)).isEmpty();
-        assertThat(claims.line("nobody", TENANT, "full")).isEmpty();
+        assertThat(claims.lines("unknown", 0, 10)).isEmpty();
+        assertThat(claims.line("unknown", TENANT, "full")).isEmpty();
         assertThat(claim(empty, 1)).isEmpty();
 
         List<Depth> depths = claims.depths(QUEUE, TENANT, Optional.empty(), 10);
@@ -255,9 +255,9 @@ abstract class ClaimContract<T> extends LineScene<T> {
 
     @Test
     void the_events_of_items_are_those_of_the_log() {
-        long line = filled(InstanceSpec.of("many").inFlight(9));
-        List<Claim> all = new ArrayList<>(claim(line, 9));
-        all.addAll(claim(filled(InstanceSpec.of("more").inFlight(9)), 9));
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("many").inFlight(9));
+        List<Claim> all = new ArrayList<>(claim(instanceNo, 9));
+        all.addAll(claim(registerAndEnqueue(InstanceSpec.of("more").inFlight(9)), 9));
         assertThat(claims.events(all))
                 .as("each once")
                 .extracting(LogRecord::event)
@@ -266,23 +266,23 @@ abstract class ClaimContract<T> extends LineScene<T> {
     }
 
     @Test
-    void an_instance_that_was_removed_gives_nothing() {
-        long line = filled(InstanceSpec.of("actor"));
+    void a_removed_instance_yields_no_claims() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
         store.queues().remove(QUEUE, TENANT, "actor");
-        assertThat(claim(line, 1)).isEmpty();
-        assertThat(claims.claimPlain(List.of(line), 1, MINUTE)).isEmpty();
+        assertThat(claim(instanceNo, 1)).isEmpty();
+        assertThat(claims.claimPlain(List.of(instanceNo), 1, MINUTE)).isEmpty();
         assertThat(claims.lines(QUEUE, 0, 10)).isEmpty();
     }
 
     @Test
-    void of_consumers_that_race_each_item_goes_to_one() throws Exception {
-        List<Long> lines = Stream.of("one", "two", "three", "four")
-                .map(id -> filled(InstanceSpec.of(id).inFlight(id.equals("two") ? 100 : 1)))
+    void each_item_goes_to_one_of_several_racing_consumers() throws Exception {
+        List<Long> instanceNos = Stream.of("one", "two", "three", "four")
+                .map(id -> registerAndEnqueue(InstanceSpec.of(id).inFlight(id.equals("two") ? 100 : 1)))
                 .toList();
         List<Future<List<Claim>>> consumers = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             Store<T> node = anotherNode();
-            consumers.add(inBackground(() -> drain(node.claims(), lines)));
+            consumers.add(inBackground(() -> drain(node.claims(), instanceNos)));
         }
         List<Claim> all = new ArrayList<>();
         for (Future<List<Claim>> consumer : consumers) {
@@ -292,24 +292,24 @@ abstract class ClaimContract<T> extends LineScene<T> {
     }
 
     @Test
-    void what_waits_is_kept_in_the_history_when_the_log_has_lost_it() {
-        long line = filled(InstanceSpec.of("slow"));
-        claims.hold(claim(line, 1), FAILED);
+    void queued_events_stay_in_the_history_after_they_leave_the_log() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("slow"));
+        claims.hold(claim(instanceNo, 1), FAILED);
         Instant later = store.retention().now().plus(Duration.ofHours(1));
         store.retention().remove(take("retention"), assets(0), 0, later, 100);
         store.history().prune(later, 0, 100);
         assertThat(claims.depths(QUEUE, TENANT, Optional.of("slow"), 1).get(0).items())
                 .isEqualTo(9);
         for (String id : List.of("a", "b", "c")) {
-            assertThat(store.log().event(Given.asset(id), 1)).as(id).isPresent();
-            assertThat(store.log().event(Given.asset(id), 2)).as(id).isPresent();
+            assertThat(store.log().event(AppendBuilder.asset(id), 1)).as(id).isPresent();
+            assertThat(store.log().event(AppendBuilder.asset(id), 2)).as(id).isPresent();
         }
     }
 
     /** A crash may lose a fan-out whose items were already claimed. Their numbers are then reused for other events. */
     @Test
-    void an_item_with_the_number_of_one_that_was_lost_is_not_taken_for_it() {
-        Claim claimed = claim(filled(InstanceSpec.of("one")), 1).get(0);
+    void an_item_that_reuses_the_number_of_a_lost_one_is_not_mistaken_for_it() {
+        Claim claimed = claim(registerAndEnqueue(InstanceSpec.of("one")), 1).get(0);
         Claim lost = new Claim(claimed.line(), claimed.no(), 1, claimed.entityNo() + 1, 1, 0);
         assertThat(claims.acknowledge(List.of(lost))).containsExactly(lost);
         assertThat(claims.hold(List.of(lost), FAILED)).containsExactly(lost);
@@ -317,11 +317,11 @@ abstract class ClaimContract<T> extends LineScene<T> {
     }
 
     /** Claims and acknowledges until no item is waiting or in flight. */
-    private List<Claim> drain(Claims own, List<Long> lines) {
+    private List<Claim> drain(Claims own, List<Long> instanceNos) {
         List<Claim> done = new ArrayList<>();
         while (!own.lines(QUEUE, 0, 10).isEmpty()) {
-            List<Claim> some = new ArrayList<>(own.claimPlain(lines, 3, MINUTE));
-            some.addAll(own.claim(lines, 3, MINUTE, ATTEMPTS));
+            List<Claim> some = new ArrayList<>(own.claimPlain(instanceNos, 3, MINUTE));
+            some.addAll(own.claim(instanceNos, 3, MINUTE, ATTEMPTS));
             assertThat(own.acknowledge(some)).isEmpty();
             done.addAll(some);
         }

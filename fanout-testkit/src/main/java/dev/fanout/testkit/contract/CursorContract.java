@@ -27,10 +27,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code Cursors}, except for transactional deliveries. */
-abstract class CursorContract<T> extends Scene<T> {
+abstract class CursorContract<T> extends StoreFixture<T> {
 
     private static final Counts TWO = new Counts(1, 1, 0, 0, 0, 0, 0);
-    private static final int STEPS = 100;
+    private static final int CHECKPOINTS = 100;
     private static final Cursor AT_TWO = Cursor.START.next(2, TWO);
 
     private Lease lease;
@@ -41,39 +41,39 @@ abstract class CursorContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_step_moves_the_cursor_and_keeps_the_counts() {
-        store.cursors().advance(step(Cursor.START, AT_TWO));
+    void a_checkpoint_moves_the_cursor_and_keeps_the_counts() {
+        store.cursors().advance(checkpoint(Cursor.START, AT_TWO));
         assertThat(cursor()).isEqualTo(AT_TWO);
         Cursor next = AT_TWO.next(12, new Counts(0, 0, 1, 2, 3, 4, 5));
-        store.cursors().advance(step(AT_TWO, next));
+        store.cursors().advance(checkpoint(AT_TWO, next));
         assertThat(cursor()).isEqualTo(new Cursor(2, 12, new Counts(1, 1, 1, 2, 3, 4, 5)));
     }
 
     @Test
-    void a_step_that_stays_at_its_position_is_a_step() {
-        store.cursors().advance(step(Cursor.START, AT_TWO));
+    void a_checkpoint_at_the_same_position_is_counted() {
+        store.cursors().advance(checkpoint(Cursor.START, AT_TWO));
         Cursor freed = AT_TWO.next(2, new Counts(1, 0, 0, 0, -1, 0, 0));
-        store.cursors().advance(step(AT_TWO, freed));
+        store.cursors().advance(checkpoint(AT_TWO, freed));
         assertThat(cursor()).isEqualTo(freed);
-        assertThatThrownBy(() -> store.cursors().advance(step(AT_TWO, AT_TWO.next(3, TWO))))
+        assertThatThrownBy(() -> store.cursors().advance(checkpoint(AT_TWO, AT_TWO.next(3, TWO))))
                 .isInstanceOf(ForgottenException.class);
     }
 
     @Test
-    void as_many_steps_to_another_position_are_not_the_same() {
-        store.cursors().advance(step(Cursor.START, AT_TWO));
+    void equally_many_checkpoints_to_another_position_do_not_match() {
+        store.cursors().advance(checkpoint(Cursor.START, AT_TWO));
         Cursor elsewhere = new Cursor(AT_TWO.step(), 3, TWO);
-        assertThatThrownBy(() -> store.cursors().advance(step(elsewhere, elsewhere.next(4, TWO))))
+        assertThatThrownBy(() -> store.cursors().advance(checkpoint(elsewhere, elsewhere.next(4, TWO))))
                 .isInstanceOf(ForgottenException.class);
         assertThat(cursor()).isEqualTo(AT_TWO);
     }
 
     @Test
-    void a_hundred_steps_leave_one_head() {
+    void a_hundred_checkpoints_leave_one_head() {
         Cursor at = Cursor.START;
         for (int i = 0; i < 100; i++) {
             Cursor next = at.next(at.position() + 1, new Counts(1, 0, 0, 0, 0, 0, 0));
-            store.cursors().advance(step(at, next));
+            store.cursors().advance(checkpoint(at, next));
             at = next;
         }
         assertThat(cursor()).isEqualTo(new Cursor(100, 100, new Counts(100, 0, 0, 0, 0, 0, 0)));
@@ -81,17 +81,17 @@ abstract class CursorContract<T> extends Scene<T> {
 
     @Test
     void every_child_and_partition_has_a_cursor_of_its_own() {
-        store.cursors().advance(step(Cursor.START, AT_TWO));
+        store.cursors().advance(checkpoint(Cursor.START, AT_TWO));
         assertThat(store.cursors().cursor(child("search"), 1)).isEqualTo(Cursor.START);
         assertThat(store.cursors().cursor(child("table"), 0)).isEqualTo(Cursor.START);
     }
 
     @Test
-    void what_a_child_has_applied_last_is_listed_by_entity() throws Exception {
+    void the_last_applied_versions_are_listed_by_entity() throws Exception {
         appended(
-                Given.to("a").event(route(assets(0))).event(route(assets(0))),
-                Given.to("b").event(route(assets(0))));
-        publish(new Look(takeLane()).full());
+                AppendBuilder.to("a").event(route(assets(0))).event(route(assets(0))),
+                AppendBuilder.to("b").event(route(assets(0))));
+        publish(new PollBuilder(takeLane()).full());
         List<Long> numbers = read(assets(0)).stream()
                 .map(LogRecord::entityNo)
                 .distinct()
@@ -106,15 +106,15 @@ abstract class CursorContract<T> extends Scene<T> {
 
         assertThat(all)
                 .containsExactly(
-                        new Holding(a, Given.asset("a"), 2, false), new Holding(b, Given.asset("b"), 1, false));
+                        new Holding(a, AppendBuilder.asset("a"), 2, false), new Holding(b, AppendBuilder.asset("b"), 1, false));
         assertThat(store.attachments().holdings(child("search"), 0, 1)).isEqualTo(all.subList(0, 1));
         assertThat(store.attachments().holdings(child("search"), a, 10)).isEqualTo(all.subList(1, 2));
         assertThat(store.attachments().holdings(child("table"), 0, 10)).isEmpty();
     }
 
     @Test
-    void a_step_from_elsewhere_than_the_head_writes_nothing() {
-        store.cursors().advance(step(Cursor.START, AT_TWO));
+    void a_checkpoint_not_based_on_the_head_writes_nothing() {
+        store.cursors().advance(checkpoint(Cursor.START, AT_TWO));
         Advance behind = gating(0, 3, Map.of(1L, 9L), Map.of());
         Advance ahead = gating(3, 4, Map.of(1L, 9L), Map.of());
         assertThatThrownBy(() -> store.cursors().advance(behind)).isInstanceOf(ForgottenException.class);
@@ -130,31 +130,31 @@ abstract class CursorContract<T> extends Scene<T> {
         assertThatThrownBy(() -> store.cursors().advance(stale)).isInstanceOf(FencedException.class);
         assertThat(cursor().position()).isZero();
         assertThat(gates(1L)).isEmpty();
-        store.cursors().advance(step(Cursor.START, AT_TWO));
+        store.cursors().advance(checkpoint(Cursor.START, AT_TWO));
         assertThat(cursor().position()).isEqualTo(2);
     }
 
     @Test
-    void of_steps_that_come_together_a_refused_one_takes_no_other_with_it() throws Exception {
+    void a_refused_checkpoint_does_not_fail_concurrent_ones() throws Exception {
         Lease stale = take("child/search/1");
         takeOver(stale);
         List<Future<Integer>> all = List.of(
-                walk(lease, child("search"), 0, step -> step),
-                walk(stale, child("search"), 1, step -> step),
-                walk(take("child/table/0"), child("table"), 0, step -> step + 7),
-                walk(take("child/table/1"), child("table"), 1, step -> step));
+                walk(lease, child("search"), 0, checkpoint -> checkpoint),
+                walk(stale, child("search"), 1, checkpoint -> checkpoint),
+                walk(take("child/table/0"), child("table"), 0, checkpoint -> checkpoint + 7),
+                walk(take("child/table/1"), child("table"), 1, checkpoint -> checkpoint));
         List<Integer> written = new ArrayList<>();
         for (Future<Integer> walk : all) {
             written.add(walk.get(60, TimeUnit.SECONDS));
         }
-        assertThat(written).containsExactly(STEPS, 0, 0, STEPS);
-        assertThat(cursor().position()).isEqualTo(STEPS);
+        assertThat(written).containsExactly(CHECKPOINTS, 0, 0, CHECKPOINTS);
+        assertThat(cursor().position()).isEqualTo(CHECKPOINTS);
         assertThat(store.cursors().cursor(child("search"), 1)).isEqualTo(Cursor.START);
         assertThat(store.cursors().cursor(child("table"), 0)).isEqualTo(Cursor.START);
-        assertThat(store.cursors().cursor(child("table"), 1).position()).isEqualTo(STEPS);
-        assertThat(gates(1L)).containsExactly(Map.entry(1L, (long) STEPS));
+        assertThat(store.cursors().cursor(child("table"), 1).position()).isEqualTo(CHECKPOINTS);
+        assertThat(gates(1L)).containsExactly(Map.entry(1L, (long) CHECKPOINTS));
         assertThat(store.cursors().gates(child("table"), List.of(1L)))
-                .containsExactly(Map.entry(1L, new Gate(STEPS, false)));
+                .containsExactly(Map.entry(1L, new Gate(CHECKPOINTS, false)));
     }
 
     /**
@@ -164,15 +164,15 @@ abstract class CursorContract<T> extends Scene<T> {
     private Future<Integer> walk(Lease owned, Layout.Attachment child, int partition, LongUnaryOperator from) {
         return inBackground(() -> {
             int written = 0;
-            for (long n = 0; n < STEPS; n++) {
-                Cursor stands = new Cursor(from.applyAsLong(n), from.applyAsLong(n), new Counts(n, 0, 0, 0, 0, 0, 0));
-                Cursor behind = stands.next(stands.position() + 1, new Counts(1, 0, 0, 0, 0, 0, 0));
+            for (long n = 0; n < CHECKPOINTS; n++) {
+                Cursor current = new Cursor(from.applyAsLong(n), from.applyAsLong(n), new Counts(n, 0, 0, 0, 0, 0, 0));
+                Cursor behind = current.next(current.position() + 1, new Counts(1, 0, 0, 0, 0, 0, 0));
                 Map<Long, Long> passed = n == 0 ? Map.of() : Map.of(1L, n);
-                Advance step = new Advance(
+                Advance checkpoint = new Advance(
                         owned,
                         child,
                         partition,
-                        stands,
+                        current,
                         behind,
                         Map.of(1L, n + 1),
                         passed,
@@ -180,7 +180,7 @@ abstract class CursorContract<T> extends Scene<T> {
                         List.of(),
                         Optional.empty());
                 try {
-                    store.cursors().advance(step);
+                    store.cursors().advance(checkpoint);
                     written++;
                 } catch (FencedException | ForgottenException refused) {
                     // counted as not written
@@ -192,10 +192,10 @@ abstract class CursorContract<T> extends Scene<T> {
 
     @Test
     void another_epoch_writes_nothing() {
-        Layout.Attachment over = ofAnotherEpoch(child("search"));
-        Advance step = new Advance(
+        Layout.Attachment ended = ofAnotherEpoch(child("search"));
+        Advance checkpoint = new Advance(
                 lease,
-                over,
+                ended,
                 0,
                 Cursor.START,
                 AT_TWO,
@@ -204,20 +204,20 @@ abstract class CursorContract<T> extends Scene<T> {
                 Parking.NONE,
                 List.of(),
                 Optional.empty());
-        assertThatThrownBy(() -> store.cursors().advance(step)).isInstanceOf(FencedException.class);
+        assertThatThrownBy(() -> store.cursors().advance(checkpoint)).isInstanceOf(FencedException.class);
         assertThat(cursor().position()).isZero();
         assertThat(gates(1L)).isEmpty();
     }
 
     @Test
-    void a_step_over_what_the_log_holds_is_written() throws Exception {
+    void a_checkpoint_that_matches_the_log_is_written() throws Exception {
         LogRecord last = published("a", "b").get(1);
         store.cursors().advance(upTo(last));
         assertThat(cursor().position()).isEqualTo(2);
     }
 
     @Test
-    void a_step_over_another_event_than_the_log_holds_there_writes_nothing() throws Exception {
+    void a_checkpoint_over_another_event_than_the_log_holds_there_writes_nothing() throws Exception {
         List<LogRecord> records = published("a", "b");
         LogRecord last = records.get(1);
         LogRecord other = new LogRecord(
@@ -232,7 +232,7 @@ abstract class CursorContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_step_over_an_event_that_was_published_again_since_writes_nothing() throws Exception {
+    void a_checkpoint_over_an_event_that_was_published_again_since_writes_nothing() throws Exception {
         LogRecord last = published("a", "b").get(1);
         LogRecord lost =
                 new LogRecord(1, last.committedAt().minusNanos(1_000), last.entityNo(), last.size(), last.event());
@@ -241,7 +241,7 @@ abstract class CursorContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_step_over_records_that_the_log_has_lost_writes_nothing() throws Exception {
+    void a_checkpoint_over_records_that_the_log_has_lost_writes_nothing() throws Exception {
         LogRecord last = published("a", "b").get(1);
         LogRecord gone = new LogRecord(2, last.committedAt(), last.entityNo(), last.size(), last.event());
         assertThatThrownBy(() -> store.cursors().advance(upTo(gone))).isInstanceOf(ForgottenException.class);
@@ -250,9 +250,9 @@ abstract class CursorContract<T> extends Scene<T> {
 
     private List<LogRecord> published(String... ids) throws Exception {
         for (String id : ids) {
-            appended(Given.to(id).event(route(assets(0))));
+            appended(AppendBuilder.to(id).event(route(assets(0))));
         }
-        placed(new Look(takeLane()));
+        placed(new PollBuilder(takeLane()));
         return read(assets(0));
     }
 
@@ -273,7 +273,7 @@ abstract class CursorContract<T> extends Scene<T> {
     }
 
     @Test
-    void gates_are_told_for_entities_that_have_one() {
+    void gates_are_returned_for_entities_that_have_one() {
         store.cursors().advance(gating(0, 2, Map.of(1L, 4L, 2L, 7L, 3L, 1L), Map.of()));
         assertThat(gates(1L, 2L, 99L)).isEqualTo(Map.of(1L, 4L, 2L, 7L));
         assertThat(gates()).isEmpty();
@@ -291,7 +291,7 @@ abstract class CursorContract<T> extends Scene<T> {
     }
 
     @Test
-    void passed_versions_that_are_not_there_do_no_harm() {
+    void passed_versions_that_do_not_exist_are_ignored() {
         store.cursors().advance(gating(0, 1, Map.of(1L, 4L), Map.of(1L, 3L, 2L, 5L)));
         assertThat(gates(1L, 2L)).isEqualTo(Map.of(1L, 4L));
     }
@@ -303,20 +303,20 @@ abstract class CursorContract<T> extends Scene<T> {
     }
 
     @Test
-    void what_a_child_has_applied_of_an_entity_is_told_by_its_name() throws Exception {
-        appended(Given.to("a").event(route(assets(0))), Given.to("b").event(route(assets(0))));
-        placed(new Look(takeLane()));
+    void the_applied_version_is_found_by_entity_name() throws Exception {
+        appended(AppendBuilder.to("a").event(route(assets(0))), AppendBuilder.to("b").event(route(assets(0))));
+        placed(new PollBuilder(takeLane()));
         long no = read(assets(0)).get(0).entityNo();
-        assertThat(store.cursors().gate(child("search"), Given.asset("a"))).isEqualTo(Gate.OPEN);
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a"))).isEqualTo(Gate.OPEN);
         store.cursors().advance(gating(0, 1, Map.of(no, 1L), Map.of()));
-        assertThat(store.cursors().gate(child("search"), Given.asset("a"))).isEqualTo(new Gate(1, false));
-        assertThat(store.cursors().gate(child("search"), Given.asset("b"))).isEqualTo(Gate.OPEN);
-        assertThat(store.cursors().gate(child("search"), Given.asset("none"))).isEqualTo(Gate.OPEN);
-        assertThat(store.cursors().gate(child("table"), Given.asset("a"))).isEqualTo(Gate.OPEN);
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a"))).isEqualTo(new Gate(1, false));
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("b"))).isEqualTo(Gate.OPEN);
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("none"))).isEqualTo(Gate.OPEN);
+        assertThat(store.cursors().gate(child("table"), AppendBuilder.asset("a"))).isEqualTo(Gate.OPEN);
         Layout.Attachment before = child("search");
         store.attachments().detach("search");
-        assertThat(store.cursors().gate(before, Given.asset("a")))
-                .as("an attachment that is over")
+        assertThat(store.cursors().gate(before, AppendBuilder.asset("a")))
+                .as("an ended attachment")
                 .isEqualTo(Gate.OPEN);
     }
 
@@ -340,16 +340,16 @@ abstract class CursorContract<T> extends Scene<T> {
         return versions;
     }
 
-    private Advance step(Cursor from, Cursor to) {
+    private Advance checkpoint(Cursor from, Cursor to) {
         return new Advance(
                 lease, child("search"), 0, from, to, Map.of(), Map.of(), Parking.NONE, List.of(), Optional.empty());
     }
 
     /** Builds a checkpoint as if each earlier one had advanced by one position. */
     private Advance gating(long from, long to, Map<Long, Long> gates, Map<Long, Long> passed) {
-        Cursor stands = new Cursor(from, from, TWO);
+        Cursor current = new Cursor(from, from, TWO);
         Cursor behind = new Cursor(from + 1, to, TWO);
         return new Advance(
-                lease, child("search"), 0, stands, behind, gates, passed, Parking.NONE, List.of(), Optional.empty());
+                lease, child("search"), 0, current, behind, gates, passed, Parking.NONE, List.of(), Optional.empty());
     }
 }

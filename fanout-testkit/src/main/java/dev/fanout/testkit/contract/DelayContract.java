@@ -19,21 +19,21 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code Log.read} with a delay. Uses only the database clock. */
-abstract class DelayContract<T> extends Scene<T> {
+abstract class DelayContract<T> extends StoreFixture<T> {
 
     private static final String PAYLOAD = "{\"n\": 1}";
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration GAP = Duration.ofMillis(300);
 
-    private Look look;
+    private PollBuilder poll;
 
     @BeforeEach
     void takeTheLane() {
-        look = new Look(takeLane());
+        poll = new PollBuilder(takeLane());
     }
 
     @Test
-    void a_record_is_not_there_before_it_is_due_and_it_is_said_how_long_that_takes() throws Exception {
+    void a_record_is_withheld_until_due_and_the_remaining_time_is_reported() throws Exception {
         publish("a");
         Slab slab = read(0, 10, 1_000, DAY);
         assertThat(slab.records()).isEmpty();
@@ -41,7 +41,7 @@ abstract class DelayContract<T> extends Scene<T> {
     }
 
     @Test
-    void time_runs() throws Exception {
+    void the_remaining_time_decreases() throws Exception {
         publish("a");
         Duration first = read(0, 10, 1_000, DAY).dueIn().orElseThrow();
         Awaitility.await()
@@ -49,7 +49,7 @@ abstract class DelayContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_record_is_there_once_it_is_due_and_never_before() throws Exception {
+    void a_record_is_returned_once_it_is_due_and_never_before() throws Exception {
         publish("a");
         Instant due = committedAt(0).plus(GAP);
         Awaitility.await("the record is due").until(() -> {
@@ -63,7 +63,7 @@ abstract class DelayContract<T> extends Scene<T> {
     }
 
     @Test
-    void what_is_due_comes_and_the_first_behind_it_says_when() throws Exception {
+    void due_records_are_returned_with_the_wait_for_the_next() throws Exception {
         publish("a", "a");
         awaitGap();
         publish("a", "a");
@@ -76,7 +76,7 @@ abstract class DelayContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_slab_that_a_limit_ends_says_nothing_of_what_is_behind_it() throws Exception {
+    void a_slab_ended_by_a_limit_reports_no_wait() throws Exception {
         publish("a", "a", "a");
         Duration tiny = Duration.ofNanos(1_000);
         Awaitility.await().until(() -> read(0, 10, 1_000, tiny).records().size() == 3);
@@ -117,14 +117,14 @@ abstract class DelayContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_year_is_a_delay() throws Exception {
+    void a_delay_of_a_year_is_supported() throws Exception {
         publish("a");
         Duration year = Duration.ofDays(365);
         assertThat(read(0, 10, 1_000, year).dueIn().orElseThrow()).isBetween(year.minusMinutes(5), year);
     }
 
     @Test
-    void a_delay_that_is_changed_is_stored_and_ends_every_ownership() {
+    void a_changed_delay_is_stored_and_revokes_all_leases_of_the_child() {
         Lease lease = take("child/search/0");
         Layout.Attachment before = child("search");
 
@@ -142,7 +142,7 @@ abstract class DelayContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_delay_that_the_stream_does_not_cover_and_one_of_nobody_change_nothing() {
+    void a_delay_beyond_the_retention_or_for_an_unknown_child_changes_nothing() {
         assertThatThrownBy(() -> store.attachments().delay("search", Duration.ofDays(7)))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("assets", "search", "PT168H", "PT169H");
@@ -153,7 +153,7 @@ abstract class DelayContract<T> extends Scene<T> {
                         .orElseThrow()
                         .delay())
                 .isZero();
-        assertThat(store.attachments().delay("nobody", DAY)).isFalse();
+        assertThat(store.attachments().delay("unknown", DAY)).isFalse();
         store.attachments().detach("search");
         assertThat(store.attachments().delay("search", DAY)).isFalse();
     }
@@ -205,8 +205,8 @@ abstract class DelayContract<T> extends Scene<T> {
 
     private void publish(String... ids) throws Exception {
         for (String id : ids) {
-            appended(Given.to(id).event(PAYLOAD, route(assets(0))));
+            appended(AppendBuilder.to(id).event(PAYLOAD, route(assets(0))));
         }
-        placed(look);
+        placed(poll);
     }
 }

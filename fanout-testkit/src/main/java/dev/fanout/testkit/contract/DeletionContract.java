@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests stream deletion. */
-abstract class DeletionContract<T> extends AttachedScene<T> {
+abstract class DeletionContract<T> extends AttachmentFixture<T> {
 
     @Test
     void a_stream_is_deleted_with_its_children_and_records() throws Exception {
@@ -26,7 +26,7 @@ abstract class DeletionContract<T> extends AttachedScene<T> {
         Attachment before = stored("search").attachment();
 
         assertThat(attachments.delete("assets", 2)).isEqualTo(new Deletion.Going(0));
-        assertThatThrownBy(() -> store.cursors().advance(step(lease, before, 1, Counts.NONE)))
+        assertThatThrownBy(() -> store.cursors().advance(checkpoint(lease, before, 1, Counts.NONE)))
                 .isInstanceOf(FencedException.class);
         assertThat(attachments.delete("assets", 2)).isEqualTo(new Deletion.Going(2));
         assertThat(attachments.delete("assets", 2)).isEqualTo(new Deletion.Going(1));
@@ -38,14 +38,14 @@ abstract class DeletionContract<T> extends AttachedScene<T> {
 
     @Test
     void a_stream_for_which_events_wait_in_the_outbox_is_not_deleted() throws Exception {
-        appended(Given.to("1").event(route(assets(0))).event(route(assets(0))));
+        appended(AppendBuilder.to("1").event(route(assets(0))).event(route(assets(0))));
 
         assertThat(attachments.delete("assets", 10)).isEqualTo(new Deletion.Awaited(2));
         assertThat(stored("search").state()).isEqualTo(State.ATTACHED);
     }
 
     @Test
-    void a_stream_on_which_another_hangs_is_not_deleted() {
+    void a_stream_that_feeds_another_is_not_deleted() {
         attachments.attach(new Declaration.Child(
                 "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000b1"));
 
@@ -66,10 +66,10 @@ abstract class DeletionContract<T> extends AttachedScene<T> {
     }
 
     @Test
-    void what_is_published_to_a_deleted_stream_is_swept_and_counted() throws Exception {
+    void records_published_to_a_deleted_stream_are_swept_and_counted() throws Exception {
         attachments.delete("audit", 10);
-        appended(Given.to("1").event(route(audit())));
-        placed(new Look(takeLane()));
+        appended(AppendBuilder.to("1").event(route(audit())));
+        placed(new PollBuilder(takeLane()));
 
         assertThat(store.leases().survey().heads()).doesNotContainKey(audit());
         assertThat(attachments.sweep(1_000).records()).isEqualTo(1);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests that {@code Cursors.advance} commits the projection's rows, the gates and the cursor atomically. */
-abstract class DeliveryContract<T> extends Scene<T> {
+abstract class DeliveryContract<T> extends StoreFixture<T> {
 
     private Lease lease;
 
@@ -35,7 +35,7 @@ abstract class DeliveryContract<T> extends Scene<T> {
         boolean committed = store.cursors().advance("search", tx -> {
             harness.put(tx, "row", "1");
             assertThat(harness.get("row")).isEmpty();
-            return step(0, child("table"));
+            return checkpoint(0, child("table"));
         });
         assertThat(committed).isTrue();
         assertThat(harness.get("row")).contains("1");
@@ -44,7 +44,7 @@ abstract class DeliveryContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_delivery_that_says_no_step_is_rolled_back() throws Exception {
+    void a_delivery_that_returns_no_checkpoint_is_rolled_back() throws Exception {
         boolean committed = store.cursors().advance("search", tx -> {
             harness.put(tx, "row", "1");
             return null;
@@ -54,7 +54,7 @@ abstract class DeliveryContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_delivery_that_throws_is_rolled_back_and_its_exception_passes_as_it_is() throws Exception {
+    void a_delivery_that_throws_is_rolled_back_and_its_exception_propagates() throws Exception {
         IOException failure = new IOException("on purpose");
         assertThatThrownBy(() -> store.cursors().advance("search", tx -> {
                     harness.put(tx, "row", "1");
@@ -66,36 +66,36 @@ abstract class DeliveryContract<T> extends Scene<T> {
 
     @Test
     void a_delivery_under_a_stale_lease_is_rolled_back() throws Exception {
-        Advance stale = step(0, child("table"));
+        Advance stale = checkpoint(0, child("table"));
         takeOver(lease);
         assertThatThrownBy(() -> deliver(stale)).isInstanceOf(FencedException.class);
         assertNothing();
     }
 
     @Test
-    void a_delivery_from_elsewhere_than_the_head_is_rolled_back() throws Exception {
-        assertThatThrownBy(() -> deliver(step(3, child("table")))).isInstanceOf(ForgottenException.class);
+    void a_delivery_not_based_on_the_head_is_rolled_back() throws Exception {
+        assertThatThrownBy(() -> deliver(checkpoint(3, child("table")))).isInstanceOf(ForgottenException.class);
         assertNothing();
     }
 
     @Test
     void a_delivery_of_another_epoch_is_rolled_back() throws Exception {
-        assertThatThrownBy(() -> deliver(step(0, ofAnotherEpoch(child("table")))))
+        assertThatThrownBy(() -> deliver(checkpoint(0, ofAnotherEpoch(child("table")))))
                 .isInstanceOf(FencedException.class);
         assertNothing();
     }
 
     @Test
-    void after_a_failure_the_same_step_succeeds() throws Exception {
-        assertThatThrownBy(() -> deliver(step(3, child("table")))).isInstanceOf(ForgottenException.class);
-        assertThat(deliver(step(0, child("table")))).isTrue();
+    void after_a_failure_the_same_checkpoint_succeeds() throws Exception {
+        assertThatThrownBy(() -> deliver(checkpoint(3, child("table")))).isInstanceOf(ForgottenException.class);
+        assertThat(deliver(checkpoint(0, child("table")))).isTrue();
         assertThat(harness.get("row")).contains("1");
     }
 
-    private boolean deliver(Advance step) throws Exception {
+    private boolean deliver(Advance checkpoint) throws Exception {
         return store.cursors().advance("search", tx -> {
             harness.put(tx, "row", "1");
-            return step;
+            return checkpoint;
         });
     }
 
@@ -105,14 +105,14 @@ abstract class DeliveryContract<T> extends Scene<T> {
         assertThat(store.cursors().gates(child("table"), List.of(5L))).isEmpty();
     }
 
-    private Advance step(long from, Layout.Attachment attachment) {
-        Cursor stands = new Cursor(0, from, Counts.NONE);
-        Cursor behind = stands.next(from + 1, new Counts(1, 0, 0, 0, 0, 0, 0));
+    private Advance checkpoint(long from, Layout.Attachment attachment) {
+        Cursor current = new Cursor(0, from, Counts.NONE);
+        Cursor behind = current.next(from + 1, new Counts(1, 0, 0, 0, 0, 0, 0));
         return new Advance(
                 lease,
                 attachment,
                 0,
-                stands,
+                current,
                 behind,
                 Map.of(5L, 1L),
                 Map.of(),

@@ -13,22 +13,22 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests paging and pruning of {@code History}. */
-abstract class HistoryContract<T> extends AttachedScene<T> {
+abstract class HistoryContract<T> extends AttachmentFixture<T> {
 
     private static final long ALL = Long.MAX_VALUE;
 
     private History history;
 
     @BeforeEach
-    void look() {
+    void poll() {
         history = store.history();
     }
 
     @Test
     void entities_are_listed_by_their_numbers_with_their_versions() throws Exception {
-        appended(Given.to("1").event().event());
-        appended(Given.to("2").event());
-        appended(Given.to("3").event());
+        appended(AppendBuilder.to("1").event().event());
+        appended(AppendBuilder.to("2").event());
+        appended(AppendBuilder.to("3").event());
         List<Numbered> all = history.entities(0, ALL, 10);
         assertThat(all).extracting(one -> one.entity().id()).containsExactly("1", "2", "3");
         assertThat(all).extracting(Numbered::version).containsExactly(2L, 1L, 1L);
@@ -38,11 +38,11 @@ abstract class HistoryContract<T> extends AttachedScene<T> {
 
     @Test
     void a_page_shows_entity_by_entity_the_versions_that_went_to_the_stream() throws Exception {
-        appended(Given.to("1").event("{\"n\": 1}", route(assets(0))));
-        appended(Given.to("2").event("{\"n\": 2}", route(assets(1))));
-        appended(Given.to("1").event("{\"n\": 3}", route(audit())));
-        appended(Given.to("1").event("{\"n\": 4}", route(audit()), route(assets(0))));
-        appended(Given.to("2").event("{\"n\": 5}"));
+        appended(AppendBuilder.to("1").event("{\"n\": 1}", route(assets(0))));
+        appended(AppendBuilder.to("2").event("{\"n\": 2}", route(assets(1))));
+        appended(AppendBuilder.to("1").event("{\"n\": 3}", route(audit())));
+        appended(AppendBuilder.to("1").event("{\"n\": 4}", route(audit()), route(assets(0))));
+        appended(AppendBuilder.to("2").event("{\"n\": 5}"));
 
         Page page = read(0, 10, 1_000);
         assertThat(page.records())
@@ -57,15 +57,15 @@ abstract class HistoryContract<T> extends AttachedScene<T> {
     @Test
     void a_page_ends_at_its_limits_and_the_next_goes_on_within_the_entity() throws Exception {
         for (int i = 0; i < 5; i++) {
-            appended(Given.to("1").event("{\"n\": 1}", route(assets(0))));
+            appended(AppendBuilder.to("1").event("{\"n\": 1}", route(assets(0))));
         }
         Page page = read(0, 2, 1_000);
         assertThat(versions(page)).containsExactly(1L, 2L);
         assertThat(page.more()).isTrue();
         assertThat(page.version()).isEqualTo(2);
         assertThat(versions(read(2, 10, 16))).containsExactly(3L, 4L);
-        assertThat(versions(read(4, 10, 1))).as("the first in any case").containsExactly(5L);
-        assertThat(read(3, 2, 1_000).more()).as("ends with the last").isFalse();
+        assertThat(versions(read(4, 10, 1))).as("the first event ignores the byte limit").containsExactly(5L);
+        assertThat(read(3, 2, 1_000).more()).as("the page ends with the last event").isFalse();
         assertThat(read(5, 10, 1_000)).isEqualTo(new Page(List.of(), 0, 0, 0, false));
     }
 
@@ -76,16 +76,16 @@ abstract class HistoryContract<T> extends AttachedScene<T> {
     @Test
     void a_page_never_shows_a_version_without_those_before_it() throws Exception {
         T early = harness.begin();
-        append(early, Given.to("slow").event(route(assets(0))));
-        appended(Given.to("other").event(route(assets(0))));
+        append(early, AppendBuilder.to("slow").event(route(assets(0))));
+        appended(AppendBuilder.to("other").event(route(assets(0))));
         assertThat(history.entities(0, ALL, 10))
                 .extracting(one -> one.entity().id())
                 .containsExactly("other");
         harness.commit(early);
-        appended(Given.to("slow").event(route(assets(0))));
+        appended(AppendBuilder.to("slow").event(route(assets(0))));
 
         Numbered slow = history.entities(0, ALL, 10).stream()
-                .filter(one -> one.entity().equals(Given.asset("slow")))
+                .filter(one -> one.entity().equals(AppendBuilder.asset("slow")))
                 .findFirst()
                 .orElseThrow();
         Page page = history.read(List.of(slow.no()), 0, assets(0).stream(), 10, 1_000);
@@ -93,11 +93,11 @@ abstract class HistoryContract<T> extends AttachedScene<T> {
     }
 
     @Test
-    void old_events_go_but_for_the_newest_of_each_entity_and_what_is_still_on_its_way() throws Exception {
+    void old_events_are_pruned_except_the_newest_of_each_entity_and_those_in_transit() throws Exception {
         Instant now = Instant.now();
-        appended(Given.to("1").event().event().event());
-        appended(Given.to("2").event(route(assets(0))));
-        appended(Given.to("2").event());
+        appended(AppendBuilder.to("1").event().event().event());
+        appended(AppendBuilder.to("2").event(route(assets(0))));
+        appended(AppendBuilder.to("2").event());
         int stream = assets(0).stream();
         assertThat(history.prunable(Set.of(stream, audit().stream()), now.minusSeconds(3_600)))
                 .isEmpty();
@@ -108,11 +108,11 @@ abstract class HistoryContract<T> extends AttachedScene<T> {
         assertThat(history.prune(later, 0, 1).events()).isEqualTo(1);
         assertThat(history.prune(later, 0, 10).events()).isEqualTo(1);
         assertThat(history.prune(later, 0, 10).events()).isZero();
-        assertThat(history.pruned()).as("of no stream").isEmpty();
-        assertThat(store.log().event(Given.asset("1"), 2)).isEmpty();
-        assertThat(store.log().event(Given.asset("1"), 3)).isPresent();
-        assertThat(store.log().event(Given.asset("2"), 1)).as("in the outbox").isPresent();
-        placed(new Look(takeLane()));
+        assertThat(history.pruned()).as("the pruned event belonged to no stream").isEmpty();
+        assertThat(store.log().event(AppendBuilder.asset("1"), 2)).isEmpty();
+        assertThat(store.log().event(AppendBuilder.asset("1"), 3)).isPresent();
+        assertThat(store.log().event(AppendBuilder.asset("2"), 1)).as("in the outbox").isPresent();
+        placed(new PollBuilder(takeLane()));
         assertThat(history.prune(later, 0, 10).events()).as("in the log").isZero();
     }
 

@@ -18,12 +18,12 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** {@code Appends.append} with idempotency keys. */
-abstract class KeyContract<T> extends Scene<T> {
+abstract class KeyContract<T> extends StoreFixture<T> {
 
     @Test
     void a_repeat_returns_the_events_of_the_first_and_writes_nothing() throws Exception {
-        Given first = Given.to("a").key("cmd-1").event(route(assets(0))).event(route(assets(0)));
-        appended(Given.to("a").event());
+        AppendBuilder first = AppendBuilder.to("a").key("cmd-1").event(route(assets(0))).event(route(assets(0)));
+        appended(AppendBuilder.to("a").event());
         assertThat(appended(first)).containsExactly(written(3));
         assertThat(appended(repeat())).containsExactly(repeated(first, 2));
         assertThat(waiting()).isEqualTo(2);
@@ -31,18 +31,18 @@ abstract class KeyContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_repeat_is_answered_with_the_streams_of_the_first_whatever_its_own_are() throws Exception {
-        Given first = Given.to("a").key("cmd-1").event(route(assets(0)), route(audit()));
-        Given other = Given.to("b").key("cmd-1").event(route(audit()));
+    void a_repeat_returns_the_streams_of_the_first_append() throws Exception {
+        AppendBuilder first = AppendBuilder.to("a").key("cmd-1").event(route(assets(0)), route(audit()));
+        AppendBuilder other = AppendBuilder.to("b").key("cmd-1").event(route(audit()));
         appended(first, other);
         assertThat(appended(repeat())).containsExactly(repeated(first, 1));
-        assertThat(appended(repeat(), Given.to("b").key("cmd-1").event(route(assets(1)))))
+        assertThat(appended(repeat(), AppendBuilder.to("b").key("cmd-1").event(route(assets(1)))))
                 .containsExactly(repeated(first, 1), repeated(other, 1));
     }
 
     @Test
-    void a_repeat_in_the_same_transaction_is_one() throws Exception {
-        Given first = Given.to("a").key("cmd-1").event();
+    void a_repeat_in_the_same_transaction_is_detected() throws Exception {
+        AppendBuilder first = AppendBuilder.to("a").key("cmd-1").event();
         T tx = harness.begin();
         append(tx, first);
         assertThat(append(tx, repeat())).containsExactly(repeated(first, 1));
@@ -51,35 +51,35 @@ abstract class KeyContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_repeat_in_the_same_batch_is_one() throws Exception {
-        Given first = Given.to("a").key("cmd-1").event();
-        assertThat(appended(first, repeat(), Given.to("a").key("cmd-2").event()))
+    void a_repeat_in_the_same_batch_is_detected() throws Exception {
+        AppendBuilder first = AppendBuilder.to("a").key("cmd-1").event();
+        assertThat(appended(first, repeat(), AppendBuilder.to("a").key("cmd-2").event()))
                 .containsExactly(written(1), repeated(first, 1), written(2));
     }
 
     @Test
-    void a_repeat_is_answered_whatever_it_expects() throws Exception {
-        Given first = Given.to("a").key("cmd-1").expecting(0).sourceVersion(1).event();
+    void a_repeat_ignores_its_expected_version() throws Exception {
+        AppendBuilder first = AppendBuilder.to("a").key("cmd-1").expecting(0).sourceVersion(1).event();
         appended(first);
-        appended(Given.to("a").event());
+        appended(AppendBuilder.to("a").event());
         assertThat(appended(repeat().expecting(0).sourceVersion(1))).containsExactly(repeated(first, 1));
     }
 
     @Test
     void a_key_belongs_to_one_entity() throws Exception {
-        appended(Given.to("a").key("cmd-1").event());
-        assertThat(appended(Given.to("b").key("cmd-1").event())).containsExactly(written(1));
+        appended(AppendBuilder.to("a").key("cmd-1").event());
+        assertThat(appended(AppendBuilder.to("b").key("cmd-1").event())).containsExactly(written(1));
     }
 
     @Test
     void another_key_is_another_append() throws Exception {
-        appended(Given.to("a").key("cmd-1").event());
-        assertThat(appended(Given.to("a").key("cmd-2").event())).containsExactly(written(2));
+        appended(AppendBuilder.to("a").key("cmd-1").event());
+        assertThat(appended(AppendBuilder.to("a").key("cmd-2").event())).containsExactly(written(2));
     }
 
     @Test
-    void a_key_is_forgotten_with_its_events() throws Exception {
-        appended(Given.to("a").key("cmd-1").event().event());
+    void a_key_is_deleted_with_its_events() throws Exception {
+        appended(AppendBuilder.to("a").key("cmd-1").event().event());
         Instant later = store.retention().now().plus(Duration.ofHours(1));
         assertThat(store.history().prune(later, 0, 10).events()).isEqualTo(1);
         assertThat(appended(repeat())).containsExactly(written(3));
@@ -88,13 +88,13 @@ abstract class KeyContract<T> extends Scene<T> {
     @Test
     void a_key_that_was_rolled_back_was_not_used() throws Exception {
         T tx = harness.begin();
-        append(tx, Given.to("a").key("cmd-1").event());
+        append(tx, AppendBuilder.to("a").key("cmd-1").event());
         harness.rollback(tx);
         assertThat(appended(repeat())).containsExactly(written(1));
     }
 
     @Test
-    void of_eight_at_once_one_writes_and_the_others_repeat_it() throws Exception {
+    void of_eight_concurrent_appends_one_writes_and_the_others_are_repeats() throws Exception {
         List<Future<List<Result>>> racing = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
             racing.add(inBackground(() -> appended(repeat())));
@@ -112,11 +112,11 @@ abstract class KeyContract<T> extends Scene<T> {
     /**
      * Builds a retry of the same command. It has new event ids, because the caller is unaware of the first attempt.
      */
-    private static Given repeat() {
-        return Given.to("a").key("cmd-1").event();
+    private static AppendBuilder repeat() {
+        return AppendBuilder.to("a").key("cmd-1").event();
     }
 
-    private static Result repeated(Given first, long firstVersion) {
+    private static Result repeated(AppendBuilder first, long firstVersion) {
         EntityAppend append = first.build();
         List<Appended.Id> ids = new ArrayList<>();
         append.events().forEach(event -> ids.add(new Appended.Id(event.id(), firstVersion + ids.size())));

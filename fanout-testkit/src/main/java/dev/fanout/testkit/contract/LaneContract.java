@@ -29,11 +29,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests that each lane has its own outbox ids, frontier, lease and notifications. */
-abstract class LaneContract<T> extends Scene<T> {
+abstract class LaneContract<T> extends StoreFixture<T> {
 
     private static final int BULK = 3;
 
-    private final Ear ear = new Ear();
+    private final RecordingListener listener = new RecordingListener();
     private StreamPartition bulk;
 
     @BeforeEach
@@ -42,8 +42,8 @@ abstract class LaneContract<T> extends Scene<T> {
         layout = store.open(new Declaration(
                 List.of(ASSETS, AUDIT, onAnotherLane), List.of(SEARCH, TABLE), new TextCodec(), Settings.defaults()));
         bulk = new StreamPartition(layout.stream("bulk").orElseThrow().no(), 0);
-        store.wakes().listen(ear);
-        ear.until("connected");
+        store.wakes().listen(listener);
+        listener.until("connected");
     }
 
     @AfterEach
@@ -62,23 +62,23 @@ abstract class LaneContract<T> extends Scene<T> {
 
     @Test
     void an_event_for_streams_on_two_lanes_waits_in_both_and_each_is_published_alone() throws Exception {
-        appended(Given.to("a").event(route(assets(0)), onBulk()));
+        appended(AppendBuilder.to("a").event(route(assets(0)), onBulk()));
         assertThat(store.outbox().waiting(BULK)).isEqualTo(1);
-        assertThat(placed(new Look(takeLane()))).extracting(Placed::at).containsExactly(assets(0));
+        assertThat(placed(new PollBuilder(takeLane()))).extracting(Placed::at).containsExactly(assets(0));
         assertThat(store.outbox().waiting(BULK)).isEqualTo(1);
-        assertThat(placed(new Look(take("lane/" + BULK)).of(BULK)))
+        assertThat(placed(new PollBuilder(take("lane/" + BULK)).of(BULK)))
                 .extracting(Placed::at)
                 .containsExactly(bulk);
         assertThat(read(bulk)).extracting(LogRecord::event).isEqualTo(eventsOf(assets(0)));
     }
 
     @Test
-    void each_lane_draws_ids_of_its_own_in_the_order_of_the_appends() throws Exception {
+    void each_lane_allocates_its_own_ids_in_append_order() throws Exception {
         for (int i = 0; i < 3; i++) {
-            appended(Given.to("a").event(onBulk()), Given.to("b").event(route(assets(0)), onBulk()));
+            appended(AppendBuilder.to("a").event(onBulk()), AppendBuilder.to("b").event(route(assets(0)), onBulk()));
         }
-        List<Placed> here = placed(new Look(takeLane()));
-        List<Placed> there = placed(new Look(take("lane/" + BULK)).of(BULK));
+        List<Placed> here = placed(new PollBuilder(takeLane()));
+        List<Placed> there = placed(new PollBuilder(take("lane/" + BULK)).of(BULK));
         assertThat(here).extracting(Placed::id).isSorted().hasSize(3);
         assertThat(there).extracting(Placed::id).isSorted().hasSize(6);
         long first = there.get(0).id();
@@ -91,43 +91,43 @@ abstract class LaneContract<T> extends Scene<T> {
 
     @Test
     void a_lane_has_a_frontier_of_its_own() throws Exception {
-        appended(Given.to("a").event(onBulk()));
-        Look look = new Look(take("lane/" + BULK)).of(BULK).beyond(0);
-        placed(look);
-        assertThat(store.outbox().frontier(Look.LANE)).isEqualTo(Frontier.START);
+        appended(AppendBuilder.to("a").event(onBulk()));
+        PollBuilder poll = new PollBuilder(take("lane/" + BULK)).of(BULK).beyond(0);
+        placed(poll);
+        assertThat(store.outbox().frontier(PollBuilder.LANE)).isEqualTo(Frontier.START);
     }
 
     @Test
     void an_append_to_streams_on_two_lanes_wakes_both_relays() throws Exception {
-        appended(Given.to("a").event(route(assets(0)), onBulk()));
-        assertThat(heardBoth()).containsExactlyInAnyOrder("appended " + Look.LANE, "appended " + BULK);
+        appended(AppendBuilder.to("a").event(route(assets(0)), onBulk()));
+        assertThat(receivedBoth()).containsExactlyInAnyOrder("appended " + PollBuilder.LANE, "appended " + BULK);
     }
 
     @Test
     void a_batch_on_two_lanes_wakes_both_relays() throws Exception {
-        appended(Given.to("a").event(route(assets(0))), Given.to("b").event(onBulk()));
-        assertThat(heardBoth()).containsExactlyInAnyOrder("appended " + Look.LANE, "appended " + BULK);
+        appended(AppendBuilder.to("a").event(route(assets(0))), AppendBuilder.to("b").event(onBulk()));
+        assertThat(receivedBoth()).containsExactlyInAnyOrder("appended " + PollBuilder.LANE, "appended " + BULK);
     }
 
     @Test
-    void a_relay_that_is_awake_silences_its_own_lane_only() throws Exception {
+    void an_awake_relay_suppresses_notifications_for_its_own_lane_only() throws Exception {
         Awaitility.await("the lane is held")
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> store.wakes().hold(BULK));
-        appended(Given.to("a").event(route(assets(0)), onBulk()));
+        appended(AppendBuilder.to("a").event(route(assets(0)), onBulk()));
         // checked first, because simultaneous notifications may be coalesced
-        assertThat(ear.until("appended " + Look.LANE)).isEmpty();
-        appended(Given.to("b").event(onBulk()));
-        appended(Given.to("c").event(route(assets(0))));
-        assertThat(ear.until("appended " + Look.LANE)).isEmpty();
+        assertThat(listener.until("appended " + PollBuilder.LANE)).isEmpty();
+        appended(AppendBuilder.to("b").event(onBulk()));
+        appended(AppendBuilder.to("c").event(route(assets(0))));
+        assertThat(listener.until("appended " + PollBuilder.LANE)).isEmpty();
     }
 
     @Test
-    void what_is_passed_on_to_a_stream_on_another_lane_goes_there_and_wakes_its_relay() throws Exception {
-        appended(Given.to("a").event(route(assets(0))));
-        placed(new Look(takeLane()));
+    void a_record_forwarded_to_another_lane_arrives_there_and_wakes_its_relay() throws Exception {
+        appended(AppendBuilder.to("a").event(route(assets(0))));
+        placed(new PollBuilder(takeLane()));
         LogRecord record = read(assets(0)).get(0);
-        ear.until("appended " + Look.LANE);
+        listener.until("appended " + PollBuilder.LANE);
         Cursor to = Cursor.START.next(1, new Counts(1, 0, 0, 0, 0, 0, 0));
         Forward forward =
                 new Forward(record.position(), record.entityNo(), record.event().version(), onBulk());
@@ -143,9 +143,9 @@ abstract class LaneContract<T> extends Scene<T> {
                         Parking.NONE,
                         List.of(forward),
                         Optional.empty()));
-        assertThat(ear.until("appended " + BULK)).isEmpty();
+        assertThat(listener.until("appended " + BULK)).isEmpty();
         assertThat(waiting()).isZero();
-        assertThat(placed(new Look(take("lane/" + BULK)).of(BULK)))
+        assertThat(placed(new PollBuilder(take("lane/" + BULK)).of(BULK)))
                 .extracting(Placed::at)
                 .containsExactly(bulk);
     }
@@ -159,13 +159,13 @@ abstract class LaneContract<T> extends Scene<T> {
     }
 
     /** Two notifications from one commit may arrive in either order. */
-    private Set<String> heardBoth() throws InterruptedException {
-        Set<String> heard = new HashSet<>(ear.until("appended " + BULK));
-        heard.add("appended " + BULK);
-        if (heard.size() == 1) {
-            heard.addAll(ear.until("appended " + Look.LANE));
-            heard.add("appended " + Look.LANE);
+    private Set<String> receivedBoth() throws InterruptedException {
+        Set<String> received = new HashSet<>(listener.until("appended " + BULK));
+        received.add("appended " + BULK);
+        if (received.size() == 1) {
+            received.addAll(listener.until("appended " + PollBuilder.LANE));
+            received.add("appended " + PollBuilder.LANE);
         }
-        return heard;
+        return received;
     }
 }

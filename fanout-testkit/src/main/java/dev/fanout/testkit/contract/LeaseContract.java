@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code Leases}. */
-abstract class LeaseContract<T> extends Scene<T> {
+abstract class LeaseContract<T> extends StoreFixture<T> {
 
     private static final Duration LONG_LEASE = Duration.ofDays(1).minusMillis(1);
 
@@ -49,7 +49,7 @@ abstract class LeaseContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_beat_raises_the_counter_of_its_node() {
+    void a_heartbeat_increments_the_counter_of_its_node() {
         assertThat(leases.beat(one)).isTrue();
         long first = node(one).orElseThrow().heartbeat();
         assertThat(leases.beat(one)).isTrue();
@@ -58,7 +58,7 @@ abstract class LeaseContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_node_that_was_removed_is_told_at_its_next_beat() {
+    void a_removed_node_learns_of_it_at_its_next_heartbeat() {
         leases.remove(one);
         assertThat(leases.beat(one)).isFalse();
         assertThat(node(one)).isEmpty();
@@ -67,7 +67,7 @@ abstract class LeaseContract<T> extends Scene<T> {
     }
 
     @Test
-    void what_a_removed_node_owned_is_free_and_keeps_its_token() {
+    void the_leases_of_a_removed_node_are_free_and_keep_their_tokens() {
         Lease lease = leases.take(RESOURCE, 0, one).orElseThrow();
         leases.remove(one);
         assertThat(held()).contains(new Held(RESOURCE, OptionalLong.empty(), lease.token()));
@@ -75,10 +75,10 @@ abstract class LeaseContract<T> extends Scene<T> {
 
     @Test
     void a_token_in_the_name_of_another_node_commits_nothing() throws Exception {
-        appended(Given.to("a").event(route(assets(0))));
+        appended(AppendBuilder.to("a").event(route(assets(0))));
         Lease lease = takeLane();
         Lease anothers = new Lease(lease.resource(), lease.node() + 1, lease.token());
-        assertThatThrownBy(() -> placed(new Look(anothers))).isInstanceOf(FencedException.class);
+        assertThatThrownBy(() -> placed(new PollBuilder(anothers))).isInstanceOf(FencedException.class);
         assertThat(waiting()).isEqualTo(1);
     }
 
@@ -119,7 +119,7 @@ abstract class LeaseContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_lease_that_was_given_back_is_free_and_keeps_its_token() {
+    void a_released_lease_is_free_and_keeps_its_token() {
         Lease lease = leases.take(RESOURCE, 0, one).orElseThrow();
         leases.release(lease);
         assertThat(held()).contains(new Held(RESOURCE, OptionalLong.empty(), lease.token()));
@@ -129,7 +129,7 @@ abstract class LeaseContract<T> extends Scene<T> {
     }
 
     @Test
-    void giving_back_what_another_has_taken_does_nothing() {
+    void releasing_a_lease_that_another_node_took_does_nothing() {
         Lease stale = leases.take(RESOURCE, 0, one).orElseThrow();
         Lease fresh = leases.take(RESOURCE, stale.token(), two).orElseThrow();
         leases.release(stale);
@@ -137,14 +137,14 @@ abstract class LeaseContract<T> extends Scene<T> {
     }
 
     @Test
-    void giving_back_in_the_name_of_another_node_does_nothing() {
+    void releasing_in_the_name_of_another_node_does_nothing() {
         Lease lease = leases.take(RESOURCE, 0, one).orElseThrow();
         leases.release(new Lease(RESOURCE, two, lease.token()));
         assertThat(held()).contains(new Held(RESOURCE, OptionalLong.of(one), lease.token()));
     }
 
     @Test
-    void giving_back_an_older_lease_of_ones_own_does_nothing() {
+    void releasing_an_older_lease_of_the_same_node_does_nothing() {
         Lease stale = leases.take(RESOURCE, 0, one).orElseThrow();
         Lease fresh = leases.take(RESOURCE, stale.token(), one).orElseThrow();
         leases.release(stale);
@@ -152,7 +152,7 @@ abstract class LeaseContract<T> extends Scene<T> {
     }
 
     @Test
-    void of_eight_that_take_at_once_one_wins_and_tokens_only_grow() throws Exception {
+    void of_eight_concurrent_acquisitions_one_wins_and_tokens_only_grow() throws Exception {
         long token = 0;
         for (int round = 0; round < 5; round++) {
             List<Lease> winners = race(token);
@@ -165,11 +165,11 @@ abstract class LeaseContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_survey_tells_the_heads_of_partitions_that_hold_records() throws Exception {
+    void a_survey_returns_the_heads_of_partitions_that_hold_records() throws Exception {
         assertThat(leases.survey().heads()).isEmpty();
-        appended(Given.to("a").event(route(assets(0))));
-        appended(Given.to("a").event(route(assets(0)), route(audit())));
-        placed(new Look(takeLane()));
+        appended(AppendBuilder.to("a").event(route(assets(0))));
+        appended(AppendBuilder.to("a").event(route(assets(0)), route(audit())));
+        placed(new PollBuilder(takeLane()));
         assertThat(leases.survey().heads()).isEqualTo(Map.of(assets(0), 2L, audit(), 1L));
     }
 

@@ -15,7 +15,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code Log.read}. */
-abstract class LogContract<T> extends Scene<T> {
+abstract class LogContract<T> extends StoreFixture<T> {
 
     private static final String PAYLOAD = "{\"n\": 1}";
 
@@ -24,14 +24,14 @@ abstract class LogContract<T> extends Scene<T> {
         String payload = "{\"name\": \"Größe 12 µm 🙂\"}";
         Map<String, String> headers = Map.of("traceparent", "00-ab", "cause", "\"quoted\"");
         UUID id = UUID.randomUUID();
-        appended(Given.to("a").event());
+        appended(AppendBuilder.to("a").event());
         NewEvent given = new NewEvent(id, "asset.renamed", payload, headers, false, List.of(route(assets(1))));
-        appended(Given.to("a").event(given));
-        placed(new Look(takeLane()));
+        appended(AppendBuilder.to("a").event(given));
+        placed(new PollBuilder(takeLane()));
         LogRecord record = read(assets(1)).get(0);
         Event event = record.event();
         assertThat(event.id()).isEqualTo(id);
-        assertThat(event.entity()).isEqualTo(Given.asset("a"));
+        assertThat(event.entity()).isEqualTo(AppendBuilder.asset("a"));
         assertThat(event.version()).isEqualTo(2);
         assertThat(event.type()).isEqualTo("asset.renamed");
         assertThat(event.payload().json()).isEqualTo(payload);
@@ -45,23 +45,23 @@ abstract class LogContract<T> extends Scene<T> {
     }
 
     @Test
-    void every_way_to_append_measures_payload_and_headers_alike() throws Exception {
+    void every_append_path_measures_payload_and_headers_alike() throws Exception {
         Map<String, String> headers = Map.of("a", "\u0001\"\\", "b", "é");
         NewEvent one = new NewEvent(UUID.randomUUID(), "made", PAYLOAD, headers, false, List.of(route(assets(0))));
         NewEvent two = new NewEvent(UUID.randomUUID(), "made", PAYLOAD, headers, false, List.of(route(assets(0))));
         NewEvent three = new NewEvent(UUID.randomUUID(), "made", PAYLOAD, headers, false, List.of(route(assets(0))));
-        appended(Given.to("a").event(one));
-        appended(Given.to("b").event(two).event(three));
-        placed(new Look(takeLane()));
+        appended(AppendBuilder.to("a").event(one));
+        appended(AppendBuilder.to("b").event(two).event(three));
+        placed(new PollBuilder(takeLane()));
         assertThat(read(assets(0)))
                 .hasSize(3)
                 .allSatisfy(record -> assertThat(record.size()).isEqualTo(one.size()));
     }
 
     @Test
-    void a_tombstone_says_so() throws Exception {
-        appended(Given.to("a").tombstone(route(assets(0))));
-        placed(new Look(takeLane()));
+    void a_tombstone_is_marked_as_deleted() throws Exception {
+        appended(AppendBuilder.to("a").tombstone(route(assets(0))));
+        placed(new PollBuilder(takeLane()));
         assertThat(read(assets(0)).get(0).event().deleted()).isTrue();
     }
 
@@ -75,8 +75,8 @@ abstract class LogContract<T> extends Scene<T> {
 
     @Test
     void an_event_of_two_streams_is_in_both() throws Exception {
-        appended(Given.to("a").event(route(assets(0)), route(audit())));
-        placed(new Look(takeLane()));
+        appended(AppendBuilder.to("a").event(route(assets(0)), route(audit())));
+        placed(new PollBuilder(takeLane()));
         assertThat(read(assets(0)).get(0).event())
                 .isEqualTo(read(audit()).get(0).event());
     }
@@ -125,29 +125,29 @@ abstract class LogContract<T> extends Scene<T> {
 
     private void publish(String... ids) throws Exception {
         for (String id : ids) {
-            appended(Given.to(id).event(PAYLOAD, route(assets(0))));
+            appended(AppendBuilder.to(id).event(PAYLOAD, route(assets(0))));
         }
-        placed(new Look(takeLane()));
+        placed(new PollBuilder(takeLane()));
     }
 
     @Test
     void an_event_of_history_is_read_by_entity_and_version_published_or_not() throws Exception {
-        appended(Given.to("a").event("{\"n\": 1}", route(assets(0))).event("{\"n\": 2}", route(assets(0))));
-        assertThat(store.log().event(Given.asset("a"), 2)).hasValueSatisfying(event -> {
-            assertThat(event.entity()).isEqualTo(Given.asset("a"));
+        appended(AppendBuilder.to("a").event("{\"n\": 1}", route(assets(0))).event("{\"n\": 2}", route(assets(0))));
+        assertThat(store.log().event(AppendBuilder.asset("a"), 2)).hasValueSatisfying(event -> {
+            assertThat(event.entity()).isEqualTo(AppendBuilder.asset("a"));
             assertThat(event.version()).isEqualTo(2);
             assertThat(event.payload().json()).isEqualTo("{\"n\": 2}");
         });
-        assertThat(store.log().event(Given.asset("a"), 3)).isEmpty();
-        assertThat(store.log().event(Given.asset("b"), 1)).isEmpty();
+        assertThat(store.log().event(AppendBuilder.asset("a"), 3)).isEmpty();
+        assertThat(store.log().event(AppendBuilder.asset("b"), 1)).isEmpty();
     }
 
     @Test
     void an_event_that_is_not_committed_is_not_read() throws Exception {
         T tx = harness.begin();
-        append(tx, Given.to("a").event(route(assets(0))));
-        assertThat(store.log().event(Given.asset("a"), 1)).isEmpty();
+        append(tx, AppendBuilder.to("a").event(route(assets(0))));
+        assertThat(store.log().event(AppendBuilder.asset("a"), 1)).isEmpty();
         harness.commit(tx);
-        assertThat(store.log().event(Given.asset("a"), 1)).isPresent();
+        assertThat(store.log().event(AppendBuilder.asset("a"), 1)).isPresent();
     }
 }

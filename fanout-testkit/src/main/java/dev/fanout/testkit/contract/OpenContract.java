@@ -28,16 +28,16 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** {@code Store.open} and {@code Appends.layout}. */
-abstract class OpenContract<T> extends Scene<T> {
+abstract class OpenContract<T> extends StoreFixture<T> {
 
     private static final StreamSpec LATER = StreamSpec.named("later").partitions(3);
 
     @Test
-    void what_was_declared_is_stored() {
+    void the_declaration_is_stored() {
         Layout.Stream assets = layout.stream("assets").orElseThrow();
         assertThat(assets.entityTypes()).containsExactly("asset");
         assertThat(assets.partitions()).isEqualTo(2);
-        assertThat(assets.lane()).isEqualTo(Look.LANE);
+        assertThat(assets.lane()).isEqualTo(PollBuilder.LANE);
         assertThat(layout.stream("audit").orElseThrow().entityTypes()).isEmpty();
         assertThat(child("search").stream()).isEqualTo(assets.no());
         assertThat(child("search").epoch()).isEqualTo(SEARCH.epoch());
@@ -52,7 +52,7 @@ abstract class OpenContract<T> extends Scene<T> {
     }
 
     @Test
-    void what_other_processes_declared_is_seen() throws Exception {
+    void declarations_of_other_processes_are_visible() throws Exception {
         Layout other = harness.connect().open(declaring(List.of(LATER), List.of()));
         assertThat(other.streams()).containsAll(layout.streams()).hasSize(3);
         assertThat(other.attachments()).containsExactlyInAnyOrderElementsOf(layout.attachments());
@@ -85,7 +85,7 @@ abstract class OpenContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_child_that_hangs_on_another_stream_is_refused_with_both() throws Exception {
+    void a_child_declared_on_another_stream_is_refused_with_both_values() throws Exception {
         Store<T> other = harness.connect();
         Declaration.Child moved = new Declaration.Child("search", "audit", "SELF_GATED", true, "00000000000000ff");
         assertThatThrownBy(() -> other.open(declaring(List.of(), List.of(moved))))
@@ -126,14 +126,14 @@ abstract class OpenContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_child_from_the_beginning_stands_at_the_oldest_record() throws Exception {
+    void a_child_from_the_beginning_starts_at_the_oldest_record() throws Exception {
         publishTwo();
         Layout.Attachment late = attach("late", true);
         assertThat(store.cursors().cursor(late, 0)).isEqualTo(Cursor.START);
     }
 
     @Test
-    void a_child_from_the_tail_stands_behind_the_newest_record() throws Exception {
+    void a_child_from_the_tail_starts_after_the_newest_record() throws Exception {
         publishTwo();
         Layout.Attachment late = attach("late", false);
         assertThat(store.cursors().cursor(late, 0)).isEqualTo(new Cursor(0, 2, Counts.NONE));
@@ -141,7 +141,7 @@ abstract class OpenContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_child_that_is_attached_again_goes_on_where_it_stood() throws Exception {
+    void a_child_that_is_declared_again_keeps_its_cursor() throws Exception {
         publishTwo();
         Lease lease = take("child/search/0");
         Cursor stood = Cursor.START.next(1, new Counts(1, 0, 0, 0, 0, 0, 0));
@@ -165,14 +165,14 @@ abstract class OpenContract<T> extends Scene<T> {
     @Test
     void a_delay_is_stored_and_another_is_refused_with_both_values_and_the_remedy() throws Exception {
         assertThat(child("search").delay()).isZero();
-        Duration odd = Duration.ofSeconds(90).plusNanos(1);
-        Layout before = harness.connect().open(delaying(odd));
+        Duration otherPartitioner = Duration.ofSeconds(90).plusNanos(1);
+        Layout before = harness.connect().open(delaying(otherPartitioner));
         Store<T> other = harness.connect();
 
         assertThatThrownBy(() -> other.open(delaying(Duration.ZERO)))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("later", "PT0S", "PT1M30.", "children().delay(..)");
-        assertThat(harness.connect().open(delaying(odd))).isEqualTo(before);
+        assertThat(harness.connect().open(delaying(otherPartitioner))).isEqualTo(before);
     }
 
     @Test
@@ -239,8 +239,8 @@ abstract class OpenContract<T> extends Scene<T> {
     }
 
     private void publishTwo() throws Exception {
-        appended(Given.to("a").event(route(assets(0))).event(route(assets(0))));
-        placed(new Look(takeLane()));
+        appended(AppendBuilder.to("a").event(route(assets(0))).event(route(assets(0))));
+        placed(new PollBuilder(takeLane()));
     }
 
     private Layout.Attachment attach(String name, boolean fromBeginning) throws Exception {

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code Platform.executeAll}. */
-abstract class PlatformContract<T> extends Scene<T> {
+abstract class PlatformContract<T> extends StoreFixture<T> {
 
     @Test
     void all_tasks_have_ended_when_it_returns_and_never_more_run_at_once_than_allowed() {
@@ -71,7 +71,7 @@ abstract class PlatformContract<T> extends Scene<T> {
     }
 
     @Test
-    void whoever_waits_waits_through_an_interrupt_and_keeps_it() throws Exception {
+    void the_caller_waits_through_an_interrupt_and_keeps_the_flag() throws Exception {
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
         AtomicBoolean ended = new AtomicBoolean();

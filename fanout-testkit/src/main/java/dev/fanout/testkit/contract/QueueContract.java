@@ -45,9 +45,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests queue instances and enqueueing. */
-abstract class QueueContract<T> extends Scene<T> {
+abstract class QueueContract<T> extends StoreFixture<T> {
 
-    private static final String LINES = "lines";
+    private static final String INSTANCES = "lines";
 
     private Queues queues;
     private Attachment queue;
@@ -56,17 +56,17 @@ abstract class QueueContract<T> extends Scene<T> {
     @BeforeEach
     void attachAndPublish() throws Exception {
         queues = store.queues();
-        store.attachments().attach(new Declaration.Child(LINES, "assets", "QUEUE", true, "00000000000000c1"));
-        queue = store.leases().survey().layout().attachment(LINES).orElseThrow();
+        store.attachments().attach(new Declaration.Child(INSTANCES, "assets", "QUEUE", true, "00000000000000c1"));
+        queue = store.leases().survey().layout().attachment(INSTANCES).orElseThrow();
         for (int i = 0; i < 4; i++) {
-            appended(Given.to("1").event(route(assets(0))));
+            appended(AppendBuilder.to("1").event(route(assets(0))));
         }
-        placed(new Look(takeLane()));
+        placed(new PollBuilder(takeLane()));
         lease = take("child/lines/0");
     }
 
     private int register(InstanceSpec... specs) {
-        return queues.register(LINES, registrations(specs)).orElseThrow();
+        return queues.register(INSTANCES, registrations(specs)).orElseThrow();
     }
 
     private static List<Registration> registrations(InstanceSpec... specs) {
@@ -77,14 +77,14 @@ abstract class QueueContract<T> extends Scene<T> {
     }
 
     private Subscription stored(String id) {
-        return queues.changes(LINES, 0, 100).stream()
+        return queues.changes(INSTANCES, 0, 100).stream()
                 .filter(one -> one.id().equals(id) && !one.removed())
                 .findFirst()
                 .orElseThrow();
     }
 
     @Test
-    void registering_tells_how_many_are_new_and_a_change_keeps_the_number() {
+    void registering_counts_new_instances_and_an_update_keeps_the_number() {
         assertThat(register(InstanceSpec.of("a"), InstanceSpec.of("b"))).isEqualTo(2);
         Subscription before = stored("a");
         assertThat(register(InstanceSpec.of("a").filter(Filter.type("asset.*")), InstanceSpec.of("c")))
@@ -97,36 +97,36 @@ abstract class QueueContract<T> extends Scene<T> {
     }
 
     @Test
-    void an_instance_is_one_of_its_tenant() {
+    void an_instance_belongs_to_its_tenant() {
         assertThat(register(InstanceSpec.of("one", "a"), InstanceSpec.of("other", "a")))
                 .isEqualTo(2);
-        assertThat(queues.remove(LINES, "one", "a")).isTrue();
-        assertThat(queues.list(LINES, "one", 10)).isEmpty();
-        assertThat(queues.list(LINES, "other", 10)).hasSize(1);
+        assertThat(queues.remove(INSTANCES, "one", "a")).isTrue();
+        assertThat(queues.list(INSTANCES, "one", 10)).isEmpty();
+        assertThat(queues.list(INSTANCES, "other", 10)).hasSize(1);
     }
 
     @Test
-    void what_is_no_attached_queue_takes_no_instances() {
-        assertThat(queues.register("nobody", registrations(InstanceSpec.of("a"))))
+    void only_an_attached_queue_accepts_instances() {
+        assertThat(queues.register("unknown", registrations(InstanceSpec.of("a"))))
                 .isEqualTo(OptionalInt.empty());
         assertThat(queues.register("search", registrations(InstanceSpec.of("a"))))
                 .isEqualTo(OptionalInt.empty());
-        store.attachments().detach(LINES);
-        assertThat(queues.register(LINES, registrations(InstanceSpec.of("a")))).isEqualTo(OptionalInt.empty());
+        store.attachments().detach(INSTANCES);
+        assertThat(queues.register(INSTANCES, registrations(InstanceSpec.of("a")))).isEqualTo(OptionalInt.empty());
     }
 
     @Test
     void instances_of_a_queue_that_was_detached_stay() {
         register(InstanceSpec.of("a"));
-        store.attachments().detach(LINES);
-        assertThat(queues.remove(LINES, EntityRef.DEFAULT_TENANT, "a")).isFalse();
-        assertThat(queues.list(LINES, EntityRef.DEFAULT_TENANT, 10)).hasSize(1);
+        store.attachments().detach(INSTANCES);
+        assertThat(queues.remove(INSTANCES, EntityRef.DEFAULT_TENANT, "a")).isFalse();
+        assertThat(queues.list(INSTANCES, EntityRef.DEFAULT_TENANT, 10)).hasSize(1);
     }
 
     @Test
-    void what_waits_keeps_what_came_after_it_of_its_entity_in_the_history() {
+    void a_queued_event_keeps_later_events_of_its_entity_in_the_history() {
         register(InstanceSpec.of("a"));
-        store.cursors().advance(step(4, items(stored("a").no(), 1)));
+        store.cursors().advance(checkpoint(4, items(stored("a").no(), 1)));
         Instant later = store.retention().now().plus(Duration.ofHours(1));
         store.retention().remove(take("retention"), assets(0), 0, later, 10);
         assertThat(store.history().prune(later, 0, 10).events()).as("before it").isEqualTo(1);
@@ -140,16 +140,16 @@ abstract class QueueContract<T> extends Scene<T> {
     @Test
     void changes_come_in_pages_in_their_order_and_removals_are_among_them() {
         register(InstanceSpec.of("a"), InstanceSpec.of("b"), InstanceSpec.of("c"));
-        List<Subscription> first = queues.changes(LINES, 0, 2);
-        List<Subscription> rest = queues.changes(LINES, first.get(1).change(), 2);
+        List<Subscription> first = queues.changes(INSTANCES, 0, 2);
+        List<Subscription> rest = queues.changes(INSTANCES, first.get(1).change(), 2);
         assertThat(first).hasSize(2).extracting(Subscription::change).isSorted();
         assertThat(rest).hasSize(1);
 
         long known = rest.get(0).change();
-        assertThat(queues.changes(LINES, known, 2)).isEmpty();
-        assertThat(queues.remove(LINES, EntityRef.DEFAULT_TENANT, "b")).isTrue();
-        assertThat(queues.remove(LINES, EntityRef.DEFAULT_TENANT, "b")).isFalse();
-        assertThat(queues.changes(LINES, known, 2)).singleElement().satisfies(one -> {
+        assertThat(queues.changes(INSTANCES, known, 2)).isEmpty();
+        assertThat(queues.remove(INSTANCES, EntityRef.DEFAULT_TENANT, "b")).isTrue();
+        assertThat(queues.remove(INSTANCES, EntityRef.DEFAULT_TENANT, "b")).isFalse();
+        assertThat(queues.changes(INSTANCES, known, 2)).singleElement().satisfies(one -> {
             assertThat(one.id()).isEqualTo("b");
             assertThat(one.removed()).isTrue();
         });
@@ -166,32 +166,32 @@ abstract class QueueContract<T> extends Scene<T> {
                 .configJson("{}");
         register(spec, InstanceSpec.of("acme", "b"));
 
-        assertThat(queues.list(LINES, "acme", 1)).containsExactly(new Instance(spec, State.FLOWING, null, 0, 0));
-        assertThat(queues.functions()).isEqualTo(Map.of(LINES, Set.of("mentions")));
-        queues.remove(LINES, "acme", "a");
+        assertThat(queues.list(INSTANCES, "acme", 1)).containsExactly(new Instance(spec, State.FLOWING, null, 0, 0));
+        assertThat(queues.functions()).isEqualTo(Map.of(INSTANCES, Set.of("mentions")));
+        queues.remove(INSTANCES, "acme", "a");
         assertThat(queues.functions()).isEmpty();
     }
 
     @Test
-    void what_a_step_enqueues_waits_once_however_often_it_is_enqueued() {
+    void an_event_is_queued_once_however_often_it_is_enqueued() {
         register(InstanceSpec.of("a"), InstanceSpec.of("b"));
         long a = stored("a").no();
         long b = stored("b").no();
-        store.cursors().advance(step(2, items(a, 0, 1)));
+        store.cursors().advance(checkpoint(2, items(a, 0, 1)));
         assertThat(queues.depths(List.of(a, b), 10)).isEqualTo(Map.of(a, 2, b, 0));
 
-        store.cursors().advance(step(0, items(a, 0, 1, 2)));
-        store.cursors().advance(step(0, items(b, 1)));
+        store.cursors().advance(checkpoint(0, items(a, 0, 1, 2)));
+        store.cursors().advance(checkpoint(0, items(b, 1)));
         assertThat(queues.depths(List.of(a, b), 10)).isEqualTo(Map.of(a, 3, b, 1));
         assertThat(queues.depths(List.of(a), 2)).isEqualTo(Map.of(a, 2));
     }
 
     @Test
-    void what_is_older_than_what_an_instance_has_got_of_the_entity_does_not_come_behind_it() {
+    void a_version_older_than_one_already_enqueued_is_skipped() {
         register(InstanceSpec.of("a"));
         long a = stored("a").no();
-        store.cursors().advance(step(2, items(a, 1, 2)));
-        store.cursors().advance(step(0, items(a, 0, 1, 2, 3)));
+        store.cursors().advance(checkpoint(2, items(a, 1, 2)));
+        store.cursors().advance(checkpoint(0, items(a, 0, 1, 2, 3)));
         assertThat(queues.depths(List.of(a), 10)).isEqualTo(Map.of(a, 3));
     }
 
@@ -199,13 +199,13 @@ abstract class QueueContract<T> extends Scene<T> {
     void a_stale_owner_enqueues_nothing_and_a_removed_instance_gets_nothing() {
         register(InstanceSpec.of("a"));
         long a = stored("a").no();
-        Advance stale = step(1, items(a, 0));
+        Advance stale = checkpoint(1, items(a, 0));
         lease = takeOver(lease);
         assertThatThrownBy(() -> store.cursors().advance(stale)).isInstanceOf(FencedException.class);
         assertThat(queues.depths(List.of(a), 10)).isEqualTo(Map.of(a, 0));
 
-        queues.remove(LINES, EntityRef.DEFAULT_TENANT, "a");
-        store.cursors().advance(step(1, items(a, 0)));
+        queues.remove(INSTANCES, EntityRef.DEFAULT_TENANT, "a");
+        store.cursors().advance(checkpoint(1, items(a, 0)));
         assertThat(queues.depths(List.of(a), 10)).isEqualTo(Map.of(a, 0));
         assertThat(store.cursors().cursor(queue, 0).position()).isEqualTo(1);
     }
@@ -222,18 +222,18 @@ abstract class QueueContract<T> extends Scene<T> {
         assertThat(store.leases().survey().asked()).hasSize(2);
 
         Behind failing = new Behind(late.no(), 2, State.FAILING, late.change(), 5, "broken");
-        store.cursors().advance(step(3, new Enqueued(List.of(), List.of(failing), Set.of())));
+        store.cursors().advance(checkpoint(3, new Enqueued(List.of(), List.of(failing), Set.of())));
         assertThat(queues.behind(queue, 0)).containsExactly(failing);
-        assertThat(queues.list(LINES, EntityRef.DEFAULT_TENANT, 1))
+        assertThat(queues.list(INSTANCES, EntityRef.DEFAULT_TENANT, 1))
                 .singleElement()
                 .satisfies(one -> assertThat(one.state()).isEqualTo(State.FAILING))
                 .satisfies(one -> assertThat(one.cause()).isEqualTo("broken"));
-        store.cursors().advance(step(0, new Enqueued(List.of(), List.of(), Set.of(late.no()))));
+        store.cursors().advance(checkpoint(0, new Enqueued(List.of(), List.of(), Set.of(late.no()))));
         assertThat(queues.behind(queue, 0)).isEmpty();
     }
 
     @Test
-    void a_moment_finds_its_place_in_each_partition() throws Exception {
+    void a_start_time_is_resolved_to_a_position_in_each_partition() throws Exception {
         List<LogRecord> records = read(assets(0));
         Instant third = records.get(2).committedAt();
         int expected = IntStream.range(0, records.size())
@@ -248,10 +248,10 @@ abstract class QueueContract<T> extends Scene<T> {
     }
 
     @Test
-    void a_moment_since_when_records_were_removed_is_refused_and_nothing_is_stored() {
+    void a_start_time_before_removed_records_is_refused_and_nothing_is_stored() {
         List<LogRecord> records = read(assets(0));
-        Lease janitor = take("retention");
-        store.retention().remove(janitor, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
+        Lease retentionLease = take("retention");
+        store.retention().remove(retentionLease, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
         Instant first = records.get(0).committedAt();
 
         assertThatThrownBy(() ->
@@ -262,80 +262,80 @@ abstract class QueueContract<T> extends Scene<T> {
                     assertThat(register(InstanceSpec.of("then").since(refused.oldest())))
                             .isEqualTo(1);
                 });
-        assertThat(queues.list(LINES, EntityRef.DEFAULT_TENANT, 10)).hasSize(1);
+        assertThat(queues.list(INSTANCES, EntityRef.DEFAULT_TENANT, 10)).hasSize(1);
         register(InstanceSpec.of("what there is").fromBeginning());
         assertThat(queues.behind(queue, 0)).extracting(Behind::position).contains(2L);
     }
 
     @Test
-    void pruning_forgets_only_what_can_not_come_again_however_far_an_instance_lags_behind() {
+    void pruning_deletes_only_delivery_records_that_cannot_recur_however_far_an_instance_lags() {
         register(InstanceSpec.of("quick"), InstanceSpec.of("slow"));
         long quick = stored("quick").no();
         long slow = stored("slow").no();
-        Behind stands = new Behind(slow, 1, State.SATURATED, stored("slow").change(), 0, null);
-        store.cursors().advance(step(4, items(quick, 0, 1, 2, 3)));
-        store.cursors().advance(step(0, new Enqueued(items(slow, 0).items(), List.of(stands), Set.of())));
+        Behind current = new Behind(slow, 1, State.SATURATED, stored("slow").change(), 0, null);
+        store.cursors().advance(checkpoint(4, items(quick, 0, 1, 2, 3)));
+        store.cursors().advance(checkpoint(0, new Enqueued(items(slow, 0).items(), List.of(current), Set.of())));
 
-        Lease janitor = take("retention");
-        store.retention().remove(janitor, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
+        Lease retentionLease = take("retention");
+        store.retention().remove(retentionLease, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
         assertThat(read(assets(0))).extracting(LogRecord::position).containsExactly(2L, 3L);
-        assertThat(queues.behind(queue, 0)).containsExactly(stands);
+        assertThat(queues.behind(queue, 0)).containsExactly(current);
         for (int again = 0; again < 2; again++) {
-            store.cursors().advance(step(0, items(quick, 0, 1)));
-            store.cursors().advance(step(0, items(slow, 0, 1)));
+            store.cursors().advance(checkpoint(0, items(quick, 0, 1)));
+            store.cursors().advance(checkpoint(0, items(slow, 0, 1)));
         }
         assertThat(queues.depths(List.of(quick, slow), 10)).isEqualTo(Map.of(quick, 4, slow, 3));
     }
 
     /** A node may still cache records that the log no longer holds. */
     @Test
-    void pruning_forgets_nothing_that_a_queue_which_begins_anew_has_yet_to_pass() {
+    void pruning_keeps_delivery_records_that_a_reattached_queue_has_yet_to_reach() {
         // Omit the last record: its entry survives pruning and would suppress all earlier versions.
         Enqueued all = deliveredAndAttachedAnew(0, 1, 2);
         removeAllButTheLast();
-        store.cursors().advance(step(4, all));
+        store.cursors().advance(checkpoint(4, all));
         assertThat(queues.depths(List.of(stored("a").no()), 10).values()).containsExactly(3);
     }
 
     /** A parked event outlives its log record and is delivered when requeued. */
     @Test
-    void nor_what_it_has_passed_and_parked() {
+    void pruning_keeps_delivery_records_of_events_that_a_reattached_queue_has_parked() {
         Enqueued all = deliveredAndAttachedAnew(0, 1, 2);
-        List<Aside> aside = read(assets(0)).stream().map(Aside::of).toList();
-        Blocked first = new Blocked(aside.get(0).entityNo(), 1, "the filter fails", 1, 0);
-        store.cursors().advance(step(4, new Parking(List.of(first), aside, List.of())));
+        List<Aside> parkedEvent = read(assets(0)).stream().map(Aside::of).toList();
+        Blocked first = new Blocked(parkedEvent.get(0).entityNo(), 1, "the filter fails", 1, 0);
+        store.cursors().advance(checkpoint(4, new Parking(List.of(first), parkedEvent, List.of())));
         removeAllButTheLast();
-        store.cursors().advance(step(0, all));
+        store.cursors().advance(checkpoint(0, all));
         assertThat(queues.depths(List.of(stored("a").no()), 10).values()).containsExactly(3);
     }
 
     private Enqueued deliveredAndAttachedAnew(int... positions) {
         register(InstanceSpec.of("a"));
         Enqueued all = items(stored("a").no(), positions);
-        store.cursors().advance(step(4, all));
-        store.attachments().detach(LINES);
-        store.attachments().attach(new Declaration.Child(LINES, "assets", "QUEUE", true, "00000000000000c2"));
-        queue = store.leases().survey().layout().attachment(LINES).orElseThrow();
+        store.cursors().advance(checkpoint(4, all));
+        store.attachments().detach(INSTANCES);
+        store.attachments().attach(new Declaration.Child(INSTANCES, "assets", "QUEUE", true, "00000000000000c2"));
+        queue = store.leases().survey().layout().attachment(INSTANCES).orElseThrow();
         lease = take("child/lines/0");
         return all;
     }
 
     private void removeAllButTheLast() {
-        Lease janitor = take("retention");
+        Lease retentionLease = take("retention");
         Instant later = store.retention().now().plus(Duration.ofHours(1));
-        store.retention().remove(janitor, assets(0), 0, later, 10);
-        store.retention().remove(janitor, assets(0), 3, later, 10);
+        store.retention().remove(retentionLease, assets(0), 0, later, 10);
+        store.retention().remove(retentionLease, assets(0), 3, later, 10);
         assertThat(read(assets(0))).extracting(LogRecord::position).containsExactly(3L);
     }
 
     @Test
-    void a_deleted_stream_takes_the_instances_of_its_queues_with_it_in_bounded_steps() {
+    void deleting_a_stream_removes_its_queue_instances_in_bounded_batches() {
         register(
                 InstanceSpec.of("a"),
                 InstanceSpec.of("b"),
                 InstanceSpec.of("late").fromBeginning());
         long a = stored("a").no();
-        store.cursors().advance(step(4, items(a, 0, 1, 2, 3)));
+        store.cursors().advance(checkpoint(4, items(a, 0, 1, 2, 3)));
         List<Claim> claims = store.claims().claimPlain(List.of(a), 1, Duration.ofMinutes(1));
         assertThat(store.claims().hold(claims, new Holding(false, Duration.ZERO, true, 0, "dead")))
                 .isEmpty();
@@ -350,7 +350,7 @@ abstract class QueueContract<T> extends Scene<T> {
         // the detach, four records, one item in retry backoff and three waiting, four delivered entries, three
         // instances
         assertThat(removed).containsExactly(0L, 3L, 1L, 1L, 3L, 3L, 1L, 3L);
-        assertThat(queues.changes(LINES, 0, 10)).isEmpty();
+        assertThat(queues.changes(INSTANCES, 0, 10)).isEmpty();
         assertThat(queues.depths(List.of(a), 10)).isEqualTo(Map.of(a, 0));
     }
 
@@ -367,11 +367,11 @@ abstract class QueueContract<T> extends Scene<T> {
         return new Enqueued(items, List.of(), Set.of());
     }
 
-    private Advance step(long records, Enqueued enqueued) {
-        return step(records, Parking.NONE).enqueueing(enqueued);
+    private Advance checkpoint(long records, Enqueued enqueued) {
+        return checkpoint(records, Parking.NONE).enqueueing(enqueued);
     }
 
-    private Advance step(long records, Parking parking) {
+    private Advance checkpoint(long records, Parking parking) {
         Cursor from = store.cursors().cursor(queue, 0);
         return new Advance(
                 lease,

@@ -29,28 +29,28 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests a rebuild's state transitions and which owner may perform them. */
-abstract class RebuildContract<T> extends RebuiltScene<T> {
+abstract class RebuildContract<T> extends RebuildFixture<T> {
 
     @Test
-    void in_place_the_child_begins_anew_where_it_stood_and_owners_of_before_write_nothing() throws Exception {
+    void an_in_place_rebuild_starts_at_the_cursor_and_fences_previous_owners() throws Exception {
         publishThree();
         Attachment before = stored("search").attachment();
         Lease owned = take("child/search/0");
-        store.cursors().advance(step(owned, before, 2, Counts.NONE));
+        store.cursors().advance(checkpoint(owned, before, 2, Counts.NONE));
         store.distances().failed(List.of(new Failed(before.no(), 0, "why it is rebuilt")));
 
         assertThat(history.begin(IN_PLACE)).isTrue();
 
-        Attachment filled = stored("search").attachment();
-        assertThat(filled.no()).isNotEqualTo(before.no());
-        assertThat(filled.epoch()).isEqualTo(IN_PLACE.epoch());
+        Attachment backfilled = stored("search").attachment();
+        assertThat(backfilled.no()).isNotEqualTo(before.no());
+        assertThat(backfilled.epoch()).isEqualTo(IN_PLACE.epoch());
         assertThat(cursor("search")).isEqualTo(new Cursor(0, 2, Counts.NONE));
-        assertThat(store.cursors().gates(filled, List.of(entityNo()))).isEmpty();
+        assertThat(store.cursors().gates(backfilled, List.of(entityNo()))).isEmpty();
         assertThat(stored("search").needsRebuild()).isTrue();
-        assertThatThrownBy(() -> store.cursors().advance(step(owned, before, 1, Counts.NONE)))
+        assertThatThrownBy(() -> store.cursors().advance(checkpoint(owned, before, 1, Counts.NONE)))
                 .isInstanceOf(FencedException.class);
         Rebuilding rebuild = running();
-        assertThat(rebuild.attachment()).isEqualTo(filled.no());
+        assertThat(rebuild.attachment()).isEqualTo(backfilled.no());
         assertThat(rebuild.state()).isEqualTo(State.EMPTYING);
         assertThat(rebuild.lastEntity()).isEqualTo(entityNo());
         assertThat(latest().total()).isEqualTo(3);
@@ -58,16 +58,16 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void what_a_cursor_has_not_come_to_is_in_the_outbox_or_ahead_of_it() throws Exception {
+    void events_that_a_cursor_has_not_reached_are_in_the_outbox_or_ahead_of_it() throws Exception {
         publishThree();
         long one = entityNo();
-        appended(Given.to("2").event(route(assets(0))).event(route(assets(0))));
-        appended(Given.to("1").event());
+        appended(AppendBuilder.to("2").event(route(assets(0))).event(route(assets(0))));
+        appended(AppendBuilder.to("1").event());
         Numbered two = history.entities(one + 1, ALL, 1).get(0);
 
         assertThat(history.unpublished(assets(0).stream())).containsExactly(Map.entry(two.no(), 1L));
         assertThat(history.unpublished(audit().stream()))
-                .as("on its way to another stream")
+                .as("unpublished for another stream")
                 .isEmpty();
         assertThat(history.ahead(assets(0), 1, 10)).isEqualTo(new Ahead(Map.of(one, 2L), 3));
         assertThat(history.ahead(assets(0), 1, 1)).isEqualTo(new Ahead(Map.of(one, 2L), 2));
@@ -78,20 +78,20 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     @Test
     void one_rebuild_of_a_child_is_under_way_at_a_time() {
         assertThat(history.begin(IN_PLACE)).isTrue();
-        Attachment filled = stored("search").attachment();
+        Attachment backfilled = stored("search").attachment();
         assertThat(history.begin(IN_PLACE)).isFalse();
-        assertThat(stored("search").attachment()).isEqualTo(filled);
+        assertThat(stored("search").attachment()).isEqualTo(backfilled);
         assertThatThrownBy(() -> history.begin(BESIDE))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("search", "IN_PLACE", "BESIDE");
         assertThat(history.begin(new Order("table", Form.IN_PLACE, true, false, "00000000000000f3")))
                 .isTrue();
         assertThat(history.latest("search")).isPresent();
-        assertThat(history.latest("nobody")).isEmpty();
+        assertThat(history.latest("unknown")).isEmpty();
     }
 
     @Test
-    void a_child_that_stands_still_or_is_detached_is_refused() {
+    void a_paused_or_detached_child_is_refused() {
         attachments.pause("search", true);
         assertThatThrownBy(() -> history.begin(IN_PLACE))
                 .isInstanceOf(StartRefusedException.class)
@@ -103,14 +103,14 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void detaching_a_child_calls_its_rebuild_off() {
+    void detaching_a_child_cancels_its_rebuild() {
         for (Order order : List.of(IN_PLACE, BESIDE)) {
             history.begin(order);
             attachments.detach("search");
             assertThat(latest().state()).isIn(State.CANCELLED, State.DROPPING);
             attachments.attach(child("search", "assets", true));
             if (order.equals(IN_PLACE)) {
-                assertThat(history.begin(IN_PLACE)).as("another one may begin").isTrue();
+                assertThat(history.begin(IN_PLACE)).as("another rebuild may begin").isTrue();
                 history.cancel("search");
             }
         }
@@ -120,7 +120,7 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void so_does_detaching_one_that_publishes_on_its_way_and_no_other_begins_until_that_is_attached_again() {
+    void detaching_an_upstream_child_cancels_the_rebuild_and_prevents_another_until_it_is_reattached() {
         attachments.attach(publishing("to-audit", "assets", "audit"));
         attachments.attach(child("below", "audit", true));
         Order below = new Order("below", Form.IN_PLACE, true, false, "00000000000000f6");
@@ -130,13 +130,13 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
         attachments.detach("to-audit");
         assertThat(history.latest("below").orElseThrow().state()).isEqualTo(State.CANCELLED);
         assertThat(stored("below").needsRebuild()).isTrue();
-        assertThat(latest().state()).as("not on its way").isEqualTo(State.EMPTYING);
+        assertThat(latest().state()).as("not downstream of the detached child").isEqualTo(State.EMPTYING);
         assertThatThrownBy(() -> history.begin(below))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("below", "to-audit", "attach");
 
         attachments.attach(publishing("instead", "assets", "audit"));
-        assertThat(history.begin(below)).as("it has a successor").isTrue();
+        assertThat(history.begin(below)).as("another child publishes to the stream").isTrue();
     }
 
     private static Declaration.Child publishing(String name, String from, String to) {
@@ -144,7 +144,7 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void in_place_it_is_done_when_every_partition_is_through() {
+    void an_in_place_rebuild_is_done_when_every_partition_is_complete() {
         history.begin(IN_PLACE);
         Lease lead = take("rebuild/search");
         Rebuilding rebuild = running();
@@ -152,9 +152,9 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
         assertThat(history.proceed(lead, rebuild, State.EMPTYING)).isTrue();
         assertThat(running().state()).isEqualTo(State.FILLING);
 
-        through(rebuild, takeFree("child/search/0"), 0);
+        complete(rebuild, takeFree("child/search/0"), 0);
         assertThat(history.proceed(lead, rebuild, State.FILLING)).isFalse();
-        through(rebuild, takeFree("child/search/1"), 1);
+        complete(rebuild, takeFree("child/search/1"), 1);
         assertThat(history.isOwned("search")).isTrue();
         assertThat(history.proceed(lead, rebuild, State.FILLING)).isTrue();
 
@@ -165,19 +165,19 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
         assertThat(latest().applied()).isEqualTo(14);
         assertThat(history.begin(new Order("search", Form.IN_PLACE, false, false, "00000000000000f4")))
                 .isTrue();
-        assertThat(running().state()).as("nothing to empty").isEqualTo(State.FILLING);
+        assertThat(running().state()).as("no reset is needed").isEqualTo(State.FILLING);
         assertThat(history.rebuild(rebuild)).as("replaced").isEmpty();
     }
 
     @Test
-    void how_far_a_partition_is_can_be_read_again_and_a_stale_owner_moves_nothing() {
+    void partition_progress_is_stored_and_a_stale_owner_cannot_change_it() {
         history.begin(IN_PLACE);
         Rebuilding rebuild = running();
         Lease lease = takeFree("child/search/0");
         assertThat(history.place(rebuild, 0)).isEqualTo(Place.START);
         Place first = new Place(1, 7, 3, 10, 9, false);
         Place second = new Place(2, 8, ALL, 11, 9, false);
-        Cursor left = left(rebuild, 0);
+        Cursor left = storedCursor(rebuild, 0);
         history.move(lease, rebuild, 0, left, first);
         history.move(lease, rebuild, 0, left, first);
         history.move(lease, rebuild, 0, left, second);
@@ -190,11 +190,11 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void no_place_is_stored_behind_steps_that_the_ledger_does_not_have() {
+    void progress_that_depends_on_lost_checkpoints_is_not_stored() {
         history.begin(IN_PLACE);
         Rebuilding rebuild = running();
         Lease lease = takeFree("child/search/0");
-        Cursor left = left(rebuild, 0);
+        Cursor left = storedCursor(rebuild, 0);
         Cursor lost = left.next(left.position(), Counts.NONE);
         assertThatThrownBy(() -> history.move(lease, rebuild, 0, lost, new Place(1, 7, 3, 10, 9, true)))
                 .isInstanceOf(ForgottenException.class);
@@ -202,7 +202,7 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void a_stale_owner_of_the_rebuild_takes_it_nowhere() {
+    void a_stale_owner_cannot_advance_the_rebuild() {
         history.begin(IN_PLACE);
         Lease lead = take("rebuild/search");
         takeOver(lead);
@@ -212,7 +212,7 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void who_has_lost_the_lease_hears_of_it_even_where_nothing_would_have_changed() {
+    void a_stale_owner_is_fenced_even_if_nothing_would_have_changed() {
         history.begin(BESIDE);
         Lease beside = take("rebuild/search");
         takeOver(beside);
@@ -221,7 +221,7 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void a_comparison_is_ended_by_its_owner_and_not_after_it_was_called_off() {
+    void a_comparison_is_ended_by_its_owner_unless_it_was_cancelled() {
         Lease lead = compare();
         Rebuilding comparing = running();
         Lease owned = takeOver(lead);
@@ -239,42 +239,42 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     private Lease compare() {
         history.begin(new Order("search", Form.DRILL, false, false, "00000000000000f5"));
         Lease lead = take("rebuild/search");
-        through(running(), take("child/search@1/0"), 0);
-        through(running(), take("child/search@1/1"), 1);
+        complete(running(), take("child/search@1/0"), 0);
+        complete(running(), take("child/search@1/1"), 1);
         assertThat(history.proceed(lead, running(), State.FILLING)).isTrue();
         assertThat(running().state()).isEqualTo(State.COMPARING);
         return lead;
     }
 
     @Test
-    void beside_a_copy_takes_the_childs_place_when_it_has_come_as_far() throws Exception {
+    void a_new_generation_replaces_the_old_one_when_it_has_caught_up() throws Exception {
         history.begin(BESIDE);
         Attachment old = stored("search").attachment();
-        Attachment copy = stored("search@1").attachment();
-        assertThat(copy.generation()).isEqualTo(1);
-        assertThat(copy.declared()).isEqualTo("search");
+        Attachment generation = stored("search@1").attachment();
+        assertThat(generation.generation()).isEqualTo(1);
+        assertThat(generation.declared()).isEqualTo("search");
         publishThree();
         Lease serving = take("child/search/0");
-        store.cursors().advance(step(serving, old, 3, Counts.NONE));
+        store.cursors().advance(checkpoint(serving, old, 3, Counts.NONE));
         Lease lead = take("rebuild/search");
         Rebuilding rebuild = running();
-        Lease filling = take("child/search@1/0");
-        through(rebuild, filling, 0);
-        through(rebuild, take("child/search@1/1"), 1);
+        Lease backfilling = take("child/search@1/0");
+        complete(rebuild, backfilling, 0);
+        complete(rebuild, take("child/search@1/1"), 1);
         assertThat(history.proceed(lead, rebuild, State.FILLING)).as("behind").isFalse();
 
-        store.cursors().advance(step(filling, copy, 3, Counts.NONE));
+        store.cursors().advance(checkpoint(backfilling, generation, 3, Counts.NONE));
         assertThat(history.proceed(lead, rebuild, State.FILLING)).isTrue();
 
         Attachment now = stored("search").attachment();
-        assertThat(now.no()).isEqualTo(copy.no());
+        assertThat(now.no()).isEqualTo(generation.no());
         assertThat(now.generation()).isEqualTo(1);
         assertThat(attachments.all())
                 .extracting(one -> one.attachment().child())
                 .doesNotContain("search@1");
-        assertThatThrownBy(() -> store.cursors().advance(step(serving, old, 1, Counts.NONE)))
+        assertThatThrownBy(() -> store.cursors().advance(checkpoint(serving, old, 1, Counts.NONE)))
                 .isInstanceOf(FencedException.class);
-        assertThatThrownBy(() -> store.cursors().advance(step(filling, copy, 1, Counts.NONE)))
+        assertThatThrownBy(() -> store.cursors().advance(checkpoint(backfilling, generation, 1, Counts.NONE)))
                 .isInstanceOf(FencedException.class);
         assertThat(running().state()).isEqualTo(State.DROPPING);
         assertThat(running().generation()).as("to be dropped").isZero();
@@ -284,12 +284,12 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
         attachments.detach("search");
         attachments.attach(child("search", "assets", true));
         assertThat(stored("search").attachment().generation())
-                .as("the copy that serves does so for the next attachment, too")
+                .as("the next attachment keeps the serving generation")
                 .isEqualTo(1);
     }
 
     @Test
-    void a_copy_that_is_called_off_leaves_the_child_alone_and_its_number_is_not_used_again() {
+    void a_cancelled_generation_leaves_the_child_alone_and_its_number_is_not_reused() {
         Attachment before = stored("search").attachment();
         history.begin(BESIDE);
         assertThat(history.cancel("search")).isTrue();
@@ -299,7 +299,7 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
         assertThat(running().state()).isEqualTo(State.DROPPING);
         assertThat(running().generation()).isEqualTo(1);
         assertThatThrownBy(() -> history.begin(BESIDE))
-                .as("what was called off can't be what was asked for")
+                .as("a cancelled rebuild does not satisfy a new request")
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("search", "called off");
         assertThat(history.proceed(take("rebuild/search"), running(), State.DROPPING))
@@ -312,7 +312,7 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
 
     /** A node that was paused for a long time may still be about to drop the generation that previously used it. */
     @Test
-    void nor_is_it_after_a_rebuild_in_place() {
+    void a_generation_number_is_not_reused_after_an_in_place_rebuild() {
         history.begin(BESIDE);
         history.cancel("search");
         history.proceed(take("rebuild/search"), running(), State.DROPPING);
@@ -323,18 +323,18 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void in_place_a_rebuild_that_is_called_off_is_over_and_the_child_stays_marked() {
+    void a_cancelled_in_place_rebuild_ends_and_the_child_stays_marked() {
         history.begin(IN_PLACE);
         history.blame(take("rebuild/search"), running(), "no disk");
         assertThat(history.cancel("search")).isTrue();
         assertThat(latest().state()).isEqualTo(State.CANCELLED);
-        assertThat(latest().cause()).as("why it was called off, perhaps").contains("no disk");
+        assertThat(latest().cause()).as("the last failure is kept").contains("no disk");
         assertThat(store.leases().survey().layout().rebuilds()).isEmpty();
         assertThat(stored("search").needsRebuild()).isTrue();
     }
 
     @Test
-    void a_drill_ends_with_its_copy_and_marks_the_child_if_something_was_found() {
+    void a_drill_ends_with_its_generation_and_marks_the_child_if_it_found_differences() {
         Attachment child = stored("search").attachment();
         Lease lead = compare();
         history.blame(lead, running(), "one \0 of two");
@@ -354,7 +354,7 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void a_drill_that_found_nothing_is_told_until_another_rebuild_or_attachment_begins() {
+    void a_clean_drill_is_reported_until_another_rebuild_or_attachment_begins() {
         Lease lead = compare();
         assertThat(drills("search")).as("under way").containsOnly(Optional.empty());
         history.proceed(lead, running(), State.COMPARING);
@@ -375,7 +375,7 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void what_stands_in_the_way_is_told_until_it_is_overcome() {
+    void an_obstacle_is_reported_until_it_is_resolved() {
         history.begin(IN_PLACE);
         Lease lead = take("rebuild/search");
         history.blame(lead, running(), "no disk");
@@ -385,13 +385,13 @@ abstract class RebuildContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void a_store_that_may_hold_what_was_lost_stays_marked_when_the_restore_came_in_between() {
+    void a_store_that_may_hold_lost_events_stays_marked_after_a_restore_during_the_rebuild() {
         history.begin(IN_PLACE);
         store.attachments().restored("told", true);
         Lease lead = take("rebuild/search");
         history.proceed(lead, running(), State.EMPTYING);
-        through(running(), takeFree("child/search/0"), 0);
-        through(running(), takeFree("child/search/1"), 1);
+        complete(running(), takeFree("child/search/0"), 0);
+        complete(running(), takeFree("child/search/1"), 1);
         assertThat(history.proceed(lead, running(), State.FILLING)).isTrue();
         assertThat(latest().state()).isEqualTo(State.DONE);
         assertThat(stored("search").needsRebuild()).isTrue();

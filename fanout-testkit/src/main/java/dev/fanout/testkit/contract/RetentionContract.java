@@ -21,37 +21,37 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code Retention} and a stream's declared retention period. */
-abstract class RetentionContract<T> extends Scene<T> {
+abstract class RetentionContract<T> extends StoreFixture<T> {
 
     private static final Duration HOUR = Duration.ofHours(1);
 
     private Retention retention;
     private Lease lane;
-    private Lease janitor;
+    private Lease retentionLease;
 
     @BeforeEach
     void begin() {
         retention = store.retention();
         lane = takeLane();
-        janitor = take("retention");
+        retentionLease = take("retention");
     }
 
     @Test
-    void old_records_go_in_batches_from_the_beginning_and_the_last_one_stays() throws Exception {
+    void old_records_are_removed_in_batches_from_the_beginning_and_the_last_one_stays() throws Exception {
         publish(7);
         Instant before = retention.now().plus(HOUR);
 
-        assertThat(retention.remove(janitor, assets(0), 0, before, 4)).isEqualTo(new Batch(4, 4));
+        assertThat(retention.remove(retentionLease, assets(0), 0, before, 4)).isEqualTo(new Batch(4, 4));
         assertThat(positions()).containsExactly(4L, 5L, 6L);
-        assertThat(retention.remove(janitor, assets(0), 4, before, 4)).isEqualTo(new Batch(2, 6));
-        assertThat(retention.remove(janitor, assets(0), 6, before, 4)).isEqualTo(new Batch(0, 6));
+        assertThat(retention.remove(retentionLease, assets(0), 4, before, 4)).isEqualTo(new Batch(2, 6));
+        assertThat(retention.remove(retentionLease, assets(0), 6, before, 4)).isEqualTo(new Batch(0, 6));
         assertThat(positions()).containsExactly(6L);
     }
 
     @Test
     void the_head_is_the_same_after_everything_else_is_gone() throws Exception {
         publish(3);
-        retention.remove(janitor, assets(0), 0, retention.now().plus(HOUR), 100);
+        retention.remove(retentionLease, assets(0), 0, retention.now().plus(HOUR), 100);
 
         assertThat(store.leases().survey().heads()).containsEntry(assets(0), 3L);
         publish(1);
@@ -63,23 +63,23 @@ abstract class RetentionContract<T> extends Scene<T> {
         publish(3);
         Instant published = read(assets(0)).get(0).committedAt();
 
-        assertThat(retention.remove(janitor, assets(0), 0, published, 100)).isEqualTo(new Batch(0, 0));
+        assertThat(retention.remove(retentionLease, assets(0), 0, published, 100)).isEqualTo(new Batch(0, 0));
         assertThat(positions()).hasSize(3);
     }
 
     @Test
     void an_empty_partition_has_nothing_to_remove() {
-        assertThat(retention.remove(janitor, assets(1), 0, retention.now().plus(HOUR), 100))
+        assertThat(retention.remove(retentionLease, assets(1), 0, retention.now().plus(HOUR), 100))
                 .isEqualTo(new Batch(0, 0));
     }
 
     @Test
-    void a_janitor_whose_lease_was_taken_removes_nothing() throws Exception {
+    void a_retention_worker_with_a_stale_lease_removes_nothing() throws Exception {
         publish(3);
-        takeOver(janitor);
+        takeOver(retentionLease);
 
         assertThatThrownBy(() ->
-                        retention.remove(janitor, assets(0), 0, retention.now().plus(HOUR), 100))
+                        retention.remove(retentionLease, assets(0), 0, retention.now().plus(HOUR), 100))
                 .isInstanceOf(FencedException.class);
         assertThat(positions()).hasSize(3);
     }
@@ -87,7 +87,7 @@ abstract class RetentionContract<T> extends Scene<T> {
     @Test
     void a_child_that_begins_at_the_beginning_begins_at_the_oldest_kept_record() throws Exception {
         publish(5);
-        retention.remove(janitor, assets(0), 0, retention.now().plus(HOUR), 3);
+        retention.remove(retentionLease, assets(0), 0, retention.now().plus(HOUR), 3);
         store.attachments().attach(new Declaration.Child("all", "assets", "PLAIN", true, "00000000000000d1"));
 
         Layout.Attachment all =
@@ -101,7 +101,7 @@ abstract class RetentionContract<T> extends Scene<T> {
         open(ASSETS.retention(Duration.ofDays(2)), Settings.defaults());
         assertThat(kept()).isEqualTo(Duration.ofDays(2));
         open(ASSETS, Settings.defaults().streamRetention(Duration.ofDays(9)));
-        assertThat(kept()).as("said by nobody").isEqualTo(Duration.ofDays(2));
+        assertThat(kept()).as("no explicit retention was declared").isEqualTo(Duration.ofDays(2));
     }
 
     @Test
@@ -127,9 +127,9 @@ abstract class RetentionContract<T> extends Scene<T> {
 
     private void publish(int records) throws Exception {
         for (int i = 0; i < records; i++) {
-            appended(Given.to("1").event(route(assets(0))));
+            appended(AppendBuilder.to("1").event(route(assets(0))));
         }
-        placed(new Look(lane));
+        placed(new PollBuilder(lane));
     }
 
     private List<Long> positions() {

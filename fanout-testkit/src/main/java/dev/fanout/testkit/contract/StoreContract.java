@@ -44,7 +44,7 @@ public abstract class StoreContract<T> {
 
     /** Idempotency keys. */
     @Nested
-    class Repeating extends KeyContract<T> {
+    class Deduplicating extends KeyContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();
@@ -71,7 +71,7 @@ public abstract class StoreContract<T> {
 
     /** Late commits and frontiers. */
     @Nested
-    class Looking extends FrontierContract<T> {
+    class Polling extends FrontierContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();
@@ -116,7 +116,7 @@ public abstract class StoreContract<T> {
 
     /** Parked entities. */
     @Nested
-    class SettingAside extends ParkedContract<T> {
+    class Parking extends ParkedContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();
@@ -125,7 +125,7 @@ public abstract class StoreContract<T> {
 
     /** Forwarding to child streams. */
     @Nested
-    class PassingOn extends ForwardContract<T> {
+    class Forwarding extends ForwardContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();
@@ -152,7 +152,7 @@ public abstract class StoreContract<T> {
 
     /** Queues with many waiting or in-flight items. */
     @Nested
-    class Crowding extends BusyLineContract<T> {
+    class BusyQueues extends BusyQueueContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();
@@ -179,7 +179,7 @@ public abstract class StoreContract<T> {
 
     /** Concurrent task execution. */
     @Nested
-    class RunningTogether extends PlatformContract<T> {
+    class RunningConcurrently extends PlatformContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();
@@ -188,7 +188,7 @@ public abstract class StoreContract<T> {
 
     /** Nodes and leases. */
     @Nested
-    class Owning extends LeaseContract<T> {
+    class Leasing extends LeaseContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();
@@ -206,7 +206,7 @@ public abstract class StoreContract<T> {
 
     /** Event history. */
     @Nested
-    class Remembering extends HistoryContract<T> {
+    class ReadingHistory extends HistoryContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();
@@ -224,7 +224,7 @@ public abstract class StoreContract<T> {
 
     /** State that a rebuilt attachment starts with and inherits. */
     @Nested
-    class Succeeding extends SuccessionContract<T> {
+    class SwitchingGenerations extends GenerationContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();
@@ -242,7 +242,7 @@ public abstract class StoreContract<T> {
 
     /** Backlog figures. */
     @Nested
-    class Measuring extends DistanceContract<T> {
+    class MeasuringLag extends LagContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();
@@ -269,7 +269,7 @@ public abstract class StoreContract<T> {
 
     /** Notifications and held lanes. */
     @Nested
-    class Waking extends WakeContract<T> {
+    class Notifying extends WakeContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();

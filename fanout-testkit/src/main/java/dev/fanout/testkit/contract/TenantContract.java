@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code Tenants} and event numbering in streams partitioned by tenant. */
-abstract class TenantContract<T> extends Scene<T> {
+abstract class TenantContract<T> extends StoreFixture<T> {
 
     private static final StreamSpec ORDERS =
             StreamSpec.named("orders").partitions(2).partitioner(Partitioner.TENANT);
@@ -51,7 +51,7 @@ abstract class TenantContract<T> extends Scene<T> {
      * even if it was never owned.
      */
     private Lease takeFree() {
-        String resource = "lane/" + Look.LANE;
+        String resource = "lane/" + PollBuilder.LANE;
         long token = store.leases().survey().leases().stream()
                 .filter(held -> held.resource().equals(resource))
                 .mapToLong(Held::token)
@@ -62,20 +62,20 @@ abstract class TenantContract<T> extends Scene<T> {
     }
 
     @Test
-    void each_tenant_has_numbers_of_its_own_from_1_without_gaps_also_in_later_looks() throws Exception {
+    void each_tenant_has_gapless_numbers_from_1_across_polls() throws Exception {
         append("acme", 2);
         append("bolt", 1);
         append("acme", 1);
-        assertThat(numbers(placed(new Look(lane)))).containsExactly("acme 1", "acme 2", "bolt 1", "acme 3");
+        assertThat(numbers(placed(new PollBuilder(lane)))).containsExactly("acme 1", "acme 2", "bolt 1", "acme 3");
         append("bolt", 1);
         append("acme", 1);
-        assertThat(numbers(placed(new Look(lane)))).containsExactly("bolt 2", "acme 4");
+        assertThat(numbers(placed(new PollBuilder(lane)))).containsExactly("bolt 2", "acme 4");
     }
 
     @Test
-    void the_log_tells_the_same_numbers_as_the_publication() throws Exception {
+    void the_log_returns_the_same_numbers_as_the_publication() throws Exception {
         append("acme", 3);
-        List<LogRecord> published = placed(new Look(lane)).stream()
+        List<LogRecord> published = placed(new PollBuilder(lane)).stream()
                 .map(Placed::record)
                 .flatMap(Optional::stream)
                 .toList();
@@ -87,14 +87,14 @@ abstract class TenantContract<T> extends Scene<T> {
     }
 
     @Test
-    void streams_that_are_partitioned_by_entity_give_no_numbers_and_others_each_their_own() throws Exception {
+    void only_streams_partitioned_by_tenant_assign_numbers_and_each_has_its_own() throws Exception {
         append("acme", 1);
         layout = store.open(declaring(ORDERS, CALLS));
         lane = takeFree();
         StreamPartition calls =
                 new StreamPartition(layout.stream("calls").orElseThrow().no(), 0);
-        appended(Given.to(entity("acme")).event(route(orders()), route(assets(0)), route(calls)));
-        placed(new Look(lane));
+        appended(AppendBuilder.to(entity("acme")).event(route(orders()), route(assets(0)), route(calls)));
+        placed(new PollBuilder(lane));
 
         assertThat(read(orders())).extracting(TenantContract::number).containsExactly(1L, 2L);
         assertThat(read(calls)).extracting(TenantContract::number).containsExactly(1L);
@@ -105,13 +105,13 @@ abstract class TenantContract<T> extends Scene<T> {
     void a_tenants_events_are_read_from_any_number_on() throws Exception {
         append("acme", 5);
         append("bolt", 2);
-        placed(new Look(lane));
+        placed(new PollBuilder(lane));
 
         assertThat(after("acme", 0, 100)).containsExactly(1L, 2L, 3L, 4L, 5L);
         assertThat(after("acme", 3, 100)).containsExactly(4L, 5L);
         assertThat(after("acme", 1, 2)).containsExactly(2L, 3L);
         assertThat(after("acme", 5, 100)).isEmpty();
-        assertThat(after("nobody", 0, 100)).isEmpty();
+        assertThat(after("unknown", 0, 100)).isEmpty();
         assertThat(store.tenants().read(orders().stream(), "bolt", 0, 100, Long.MAX_VALUE))
                 .containsExactlyElementsOf(read(orders()).stream()
                         .map(LogRecord::event)
@@ -122,7 +122,7 @@ abstract class TenantContract<T> extends Scene<T> {
     @Test
     void a_page_of_a_tenants_events_ends_at_its_bytes_and_has_one_event_in_any_case() throws Exception {
         append("acme", 4);
-        placed(new Look(lane));
+        placed(new PollBuilder(lane));
         int size = read(orders()).get(0).size();
         assertThat(store.tenants().read(orders().stream(), "acme", 0, 100, 2L * size))
                 .hasSize(2);
@@ -130,65 +130,65 @@ abstract class TenantContract<T> extends Scene<T> {
     }
 
     @Test
-    void what_is_removed_by_age_is_gone_for_its_tenant_too_but_for_the_last_and_numbers_go_on() throws Exception {
+    void retention_removes_a_tenants_events_except_the_last_and_numbers_continue() throws Exception {
         append("acme", 3);
         append("bolt", 4);
-        placed(new Look(lane));
-        Lease janitor = take("retention");
+        placed(new PollBuilder(lane));
+        Lease retentionLease = take("retention");
 
-        removeAll(janitor);
+        removeAll(retentionLease);
         assertThat(read(orders())).hasSize(1);
         assertThat(after("acme", 0, 100)).containsExactly(3L);
         assertThat(after("bolt", 0, 100)).containsExactly(4L);
 
         append("acme", 2);
-        placed(new Look(lane));
+        placed(new PollBuilder(lane));
         assertThat(after("acme", 0, 100)).containsExactly(3L, 4L, 5L);
-        removeAll(janitor);
+        removeAll(retentionLease);
         assertThat(after("acme", 0, 100)).containsExactly(5L);
         assertThat(after("bolt", 0, 100)).containsExactly(4L);
     }
 
     @Test
-    void a_tenants_last_event_stays_in_the_history_for_who_reads_one_by_one() throws Exception {
+    void a_tenants_last_event_stays_in_the_history_for_tenant_readers() throws Exception {
         append("acme", 1);
         append("bolt", 1);
-        placed(new Look(lane));
+        placed(new PollBuilder(lane));
         removeAll(take("retention"));
-        appended(Given.to(entity("acme")).event());
+        appended(AppendBuilder.to(entity("acme")).event());
 
         Instant later = store.retention().now().plus(Duration.ofHours(1));
         assertThat(store.history().prune(later, 0, 10).events()).isZero();
         assertThat(after("acme", 0, 1)).containsExactly(1L);
     }
 
-    private void removeAll(Lease janitor) {
-        store.retention().remove(janitor, orders(), 0, store.retention().now().plus(Duration.ofHours(1)), 100);
+    private void removeAll(Lease retentionLease) {
+        store.retention().remove(retentionLease, orders(), 0, store.retention().now().plus(Duration.ofHours(1)), 100);
     }
 
     @Test
     void a_relay_that_began_before_its_lane_gave_numbers_publishes_nothing_more() throws Exception {
-        placed(new Look(lane));
+        placed(new PollBuilder(lane));
         anotherNode().open(declaring(CALLS));
         append("acme", 1);
 
-        assertThatThrownBy(() -> placed(new Look(lane))).isInstanceOf(FencedException.class);
+        assertThatThrownBy(() -> placed(new PollBuilder(lane))).isInstanceOf(FencedException.class);
         assertThat(waiting()).isOne();
         lane = takeFree();
-        assertThat(numbers(placed(new Look(lane)))).containsExactly("acme 1");
+        assertThat(numbers(placed(new PollBuilder(lane)))).containsExactly("acme 1");
     }
 
     @Test
-    void a_relay_goes_on_when_a_stream_is_stored_again_or_gives_no_numbers() throws Exception {
+    void a_relay_continues_when_a_stream_is_stored_again_or_assigns_no_numbers() throws Exception {
         anotherNode().open(declaring(ORDERS, StreamSpec.named("plain")));
         append("acme", 1);
-        assertThat(placed(new Look(lane))).hasSize(1);
+        assertThat(placed(new PollBuilder(lane))).hasSize(1);
     }
 
     @Test
     void a_deleted_stream_leaves_nothing_of_its_tenants() throws Exception {
         append("acme", 3);
-        placed(new Look(lane));
+        placed(new PollBuilder(lane));
         Deletion deletion = store.attachments().delete("orders", 2);
         while (deletion instanceof Deletion.Going) {
             deletion = store.attachments().delete("orders", 2);
@@ -207,7 +207,7 @@ abstract class TenantContract<T> extends Scene<T> {
     }
 
     private void append(String tenant, int events) throws Exception {
-        Given append = Given.to(entity(tenant));
+        AppendBuilder append = AppendBuilder.to(entity(tenant));
         for (int i = 0; i < events; i++) {
             append.event(route(orders()));
         }

@@ -22,11 +22,11 @@ import org.junit.jupiter.api.Test;
  * Tests {@code Wakes}. To show that a notification was not sent, another node releases a lease as a marker.
  * Notifications arrive in commit order, so all earlier ones arrive before the marker.
  */
-abstract class WakeContract<T> extends Scene<T> {
+abstract class WakeContract<T> extends StoreFixture<T> {
 
-    private static final String APPENDED = "appended " + Look.LANE;
+    private static final String APPENDED = "appended " + PollBuilder.LANE;
 
-    private final Ear ear = new Ear();
+    private final RecordingListener listener = new RecordingListener();
     private Store<T> other;
     private Lease fence;
 
@@ -36,8 +36,8 @@ abstract class WakeContract<T> extends Scene<T> {
         Leases leases = other.leases();
         fence = leases.take("child/fence/0", 0, leases.join("fence", Duration.ofSeconds(10), Set.of()))
                 .orElseThrow();
-        store.wakes().listen(ear);
-        ear.until("connected");
+        store.wakes().listen(listener);
+        listener.until("connected");
     }
 
     @AfterEach
@@ -48,41 +48,41 @@ abstract class WakeContract<T> extends Scene<T> {
     @Test
     void a_free_lane_is_woken_once_by_a_commit() throws Exception {
         T tx = harness.begin();
-        append(tx, Given.to("a").event(route(assets(0))).event(route(assets(0))));
-        append(tx, Given.to("b").event(route(assets(0))));
+        append(tx, AppendBuilder.to("a").event(route(assets(0))).event(route(assets(0))));
+        append(tx, AppendBuilder.to("b").event(route(assets(0))));
         harness.commit(tx);
-        assertThat(heard()).containsExactly(APPENDED);
+        assertThat(received()).containsExactly(APPENDED);
     }
 
     @Test
-    void nothing_is_heard_before_the_commit() throws Exception {
+    void no_notification_arrives_before_the_commit() throws Exception {
         T tx = harness.begin();
-        append(tx, Given.to("a").event(route(assets(0))));
-        assertThat(heard()).isEmpty();
+        append(tx, AppendBuilder.to("a").event(route(assets(0))));
+        assertThat(received()).isEmpty();
         harness.commit(tx);
-        assertThat(ear.until(APPENDED)).isEmpty();
+        assertThat(listener.until(APPENDED)).isEmpty();
         assertThat(waiting()).isEqualTo(1);
     }
 
     @Test
-    void nothing_is_heard_of_a_rollback() throws Exception {
+    void a_rollback_sends_no_notification() throws Exception {
         T tx = harness.begin();
-        append(tx, Given.to("a").event(route(assets(0))));
+        append(tx, AppendBuilder.to("a").event(route(assets(0))));
         harness.rollback(tx);
-        assertThat(heard()).isEmpty();
+        assertThat(received()).isEmpty();
     }
 
     @Test
-    void nothing_is_heard_of_history_alone() throws Exception {
-        appended(Given.to("a").event());
-        assertThat(heard()).isEmpty();
+    void a_history_only_append_sends_no_notification() throws Exception {
+        appended(AppendBuilder.to("a").event());
+        assertThat(received()).isEmpty();
     }
 
     @Test
     void an_append_while_the_lane_is_held_is_silent() throws Exception {
         hold();
-        appended(Given.to("a").event(route(assets(0))));
-        assertThat(heard()).isEmpty();
+        appended(AppendBuilder.to("a").event(route(assets(0))));
+        assertThat(received()).isEmpty();
         assertThat(waiting()).isEqualTo(1);
     }
 
@@ -90,90 +90,90 @@ abstract class WakeContract<T> extends Scene<T> {
     void an_append_of_another_node_while_the_lane_is_held_is_silent_too() throws Exception {
         hold();
         T tx = harness.begin();
-        other.appends().append(tx, List.of(Given.to("a").event(route(assets(0))).build()));
+        other.appends().append(tx, List.of(AppendBuilder.to("a").event(route(assets(0))).build()));
         harness.commit(tx);
-        assertThat(heard()).isEmpty();
+        assertThat(received()).isEmpty();
     }
 
     @Test
-    void letting_go_tells_a_horizon_above_every_append_that_was_silent() throws Exception {
+    void releasing_a_lane_returns_a_horizon_above_every_silent_append() throws Exception {
         hold();
         T silent = harness.begin();
-        append(silent, Given.to("a").event(route(assets(0))));
+        append(silent, AppendBuilder.to("a").event(route(assets(0))));
         long id = harness.id(silent);
-        OptionalLong horizon = store.wakes().letGo(Look.LANE);
+        OptionalLong horizon = store.wakes().letGo(PollBuilder.LANE);
         assertThat(horizon.orElseThrow()).isGreaterThan(id);
-        appended(Given.to("b").event(route(assets(0))));
-        assertThat(heard()).containsExactly(APPENDED);
+        appended(AppendBuilder.to("b").event(route(assets(0))));
+        assertThat(received()).containsExactly(APPENDED);
         harness.commit(silent);
-        assertThat(heard()).isEmpty();
+        assertThat(received()).isEmpty();
     }
 
     @Test
-    void a_look_shows_when_every_silent_append_has_ended() throws Exception {
-        Look look = new Look(takeLane()).full();
+    void a_poll_shows_when_every_silent_append_has_ended() throws Exception {
+        PollBuilder poll = new PollBuilder(takeLane()).full();
         hold();
         T silent = harness.begin();
-        append(silent, Given.to("a").event(route(assets(0))));
-        long horizon = store.wakes().letGo(Look.LANE).orElseThrow();
-        assertThat(publish(look).running()).isLessThan(horizon);
+        append(silent, AppendBuilder.to("a").event(route(assets(0))));
+        long horizon = store.wakes().letGo(PollBuilder.LANE).orElseThrow();
+        assertThat(publish(poll).running()).isLessThan(horizon);
         harness.commit(silent);
-        assertThat(placed(look)).hasSize(1);
-        assertThat(publish(look).running()).isGreaterThanOrEqualTo(horizon);
+        assertThat(placed(poll)).hasSize(1);
+        assertThat(publish(poll).running()).isGreaterThanOrEqualTo(horizon);
     }
 
     @Test
-    void letting_go_of_what_is_not_held_proves_nothing() throws Exception {
-        assertThat(store.wakes().letGo(Look.LANE)).isEmpty();
+    void releasing_a_lane_that_is_not_held_returns_no_horizon() throws Exception {
+        assertThat(store.wakes().letGo(PollBuilder.LANE)).isEmpty();
         hold();
-        assertThat(store.wakes().letGo(Look.LANE)).isPresent();
-        assertThat(store.wakes().letGo(Look.LANE)).isEmpty();
+        assertThat(store.wakes().letGo(PollBuilder.LANE)).isPresent();
+        assertThat(store.wakes().letGo(PollBuilder.LANE)).isEmpty();
     }
 
     @Test
     void a_lane_can_be_held_again() throws Exception {
         hold();
-        store.wakes().letGo(Look.LANE);
+        store.wakes().letGo(PollBuilder.LANE);
         hold();
-        appended(Given.to("a").event(route(assets(0))));
-        assertThat(heard()).isEmpty();
+        appended(AppendBuilder.to("a").event(route(assets(0))));
+        assertThat(received()).isEmpty();
     }
 
     @Test
-    void a_node_that_stops_lets_go_of_its_lanes() throws Exception {
-        Ear later = new Ear();
+    void a_node_that_stops_releases_its_lanes() throws Exception {
+        RecordingListener later = new RecordingListener();
         hold();
         store.wakes().stop();
         other.wakes().listen(later);
         later.until("connected");
-        appended(Given.to("a").event(route(assets(0))));
+        appended(AppendBuilder.to("a").event(route(assets(0))));
         later.until(APPENDED);
         other.wakes().stop();
     }
 
     @Test
-    void a_publication_is_announced_to_other_nodes_when_that_is_asked() throws Exception {
-        appended(Given.to("a").event(route(assets(0))), Given.to("b").event(route(assets(0))));
-        Look look = new Look(takeLane()).limit(1);
-        other.outbox().publish(look.build());
-        assertThat(heard()).doesNotContain("published");
-        other.outbox().publish(look.announcing().build());
-        assertThat(ear.until("published")).isEmpty();
+    void a_publication_is_announced_to_other_nodes_on_request() throws Exception {
+        appended(AppendBuilder.to("a").event(route(assets(0))), AppendBuilder.to("b").event(route(assets(0))));
+        PollBuilder poll = new PollBuilder(takeLane()).limit(1);
+        other.outbox().publish(poll.build());
+        assertThat(received()).doesNotContain("published");
+        other.outbox().publish(poll.announcing().build());
+        assertThat(listener.until("published")).isEmpty();
     }
 
     @Test
-    void a_node_that_leaves_is_heard_by_others() throws Exception {
+    void other_nodes_are_notified_when_a_node_leaves() throws Exception {
         other.leases().remove(fence.node());
-        assertThat(ear.until("released")).isEmpty();
+        assertThat(listener.until("released")).isEmpty();
     }
 
     @Test
-    void who_waits_is_heard_by_all_and_so_is_who_answers() throws Exception {
+    void waits_and_their_responses_are_broadcast_to_all_nodes() throws Exception {
         Awaited awaited = new Awaited("search-2.b:c", 3, Long.MIN_VALUE + 7, Long.MAX_VALUE);
         other.wakes().call(awaited);
-        assertThat(ear.until("called " + awaited)).isEmpty();
+        assertThat(listener.until("called " + awaited)).isEmpty();
         store.wakes().answer(awaited);
-        assertThat(ear.until("answered " + awaited)).isEmpty();
+        assertThat(listener.until("answered " + awaited)).isEmpty();
     }
 
     @Test
@@ -182,9 +182,9 @@ abstract class WakeContract<T> extends Scene<T> {
         Store<T> loud = harness.connect();
         loud.open(declaration(Settings.defaults().wakeMode(WakeMode.ALWAYS)));
         T tx = harness.begin();
-        loud.appends().append(tx, List.of(Given.to("a").event(route(assets(0))).build()));
+        loud.appends().append(tx, List.of(AppendBuilder.to("a").event(route(assets(0))).build()));
         harness.commit(tx);
-        assertThat(heard()).containsExactly(APPENDED);
+        assertThat(received()).containsExactly(APPENDED);
     }
 
     @Test
@@ -192,25 +192,25 @@ abstract class WakeContract<T> extends Scene<T> {
         Store<T> quiet = harness.connect();
         quiet.open(declaration(Settings.defaults().wakeMode(WakeMode.NEVER)));
         T tx = harness.begin();
-        quiet.appends().append(tx, List.of(Given.to("a").event(route(assets(0))).build()));
+        quiet.appends().append(tx, List.of(AppendBuilder.to("a").event(route(assets(0))).build()));
         harness.commit(tx);
-        assertThat(heard()).isEmpty();
+        assertThat(received()).isEmpty();
         assertThat(waiting()).isEqualTo(1);
     }
 
     private void hold() {
         Awaitility.await("the lane is held")
                 .atMost(Duration.ofSeconds(30))
-                .until(() -> store.wakes().hold(Look.LANE));
+                .until(() -> store.wakes().hold(PollBuilder.LANE));
     }
 
     /** Returns the notifications of all commits so far. */
-    private List<String> heard() throws InterruptedException {
+    private List<String> received() throws InterruptedException {
         other.leases().release(fence);
-        List<String> heard = ear.until("released");
+        List<String> received = listener.until("released");
         fence = other.leases()
                 .take(fence.resource(), fence.token(), fence.node())
                 .orElseThrow();
-        return heard;
+        return received;
     }
 }

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 final class DockerDaemon {
 
     private static final String TESTCONTAINERS = "org/testcontainers/postgresql/PostgreSQLContainer.class";
-    private static final Duration PATIENCE = Duration.ofMillis(500);
+    private static final Duration TIMEOUT = Duration.ofMillis(500);
 
     private DockerDaemon() {}
 
@@ -44,14 +44,14 @@ final class DockerDaemon {
                 .orElseGet(() -> Stream.of(
                         "unix:///var/run/docker.sock",
                         "unix://" + System.getProperty("user.home") + "/.docker/run/docker.sock"));
-        return candidates.filter(DockerDaemon::answers).findFirst();
+        return candidates.filter(DockerDaemon::responds).findFirst();
     }
 
-    private static boolean answers(String address) {
+    private static boolean responds(String address) {
         try {
             URI uri = URI.create(address);
-            return "unix".equals(uri.getScheme()) ? pongs(Path.of(uri.getPath())) : listens(uri);
-        } catch (IOException | IllegalArgumentException notThere) {
+            return "unix".equals(uri.getScheme()) ? respondsToPing(Path.of(uri.getPath())) : listens(uri);
+        } catch (IOException | IllegalArgumentException unreachable) {
             return false;
         }
     }
@@ -60,12 +60,12 @@ final class DockerDaemon {
     private static boolean listens(URI uri) throws IOException {
         SocketAddress address = new InetSocketAddress(String.valueOf(uri.getHost()), Math.max(uri.getPort(), 0));
         try (Socket socket = new Socket()) {
-            socket.connect(address, Math.toIntExact(PATIENCE.toMillis()));
+            socket.connect(address, Math.toIntExact(TIMEOUT.toMillis()));
             return true;
         }
     }
 
-    private static boolean pongs(Path path) throws IOException {
+    private static boolean respondsToPing(Path path) throws IOException {
         if (!Files.exists(path)) {
             return false;
         }
@@ -75,7 +75,7 @@ final class DockerDaemon {
             channel.write(ByteBuffer.wrap("GET /_ping HTTP/1.0\r\n\r\n".getBytes(US_ASCII)));
             channel.configureBlocking(false);
             channel.register(selector, SelectionKey.OP_READ);
-            return selector.select(PATIENCE.toMillis()) > 0 && channel.read(ByteBuffer.allocate(64)) > 0;
+            return selector.select(TIMEOUT.toMillis()) > 0 && channel.read(ByteBuffer.allocate(64)) > 0;
         }
     }
 }

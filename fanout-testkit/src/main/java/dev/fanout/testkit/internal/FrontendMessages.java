@@ -17,7 +17,7 @@ final class FrontendMessages {
     private static final int GSS_REQUEST = 80877104;
     private static final int PROTOCOL_3 = 3;
     /** Query, Sync, FunctionCall, CopyDone, CopyFail. */
-    private static final String ASKING = "QSFcf";
+    private static final String REQUEST_TYPES = "QSFcf";
 
     private enum Phase {
         STARTUP,
@@ -28,7 +28,7 @@ final class FrontendMessages {
     private final ByteBuffer head = ByteBuffer.allocate(8);
     private Phase phase = Phase.STARTUP;
     private long toSkip;
-    private boolean asksForAnswer;
+    private boolean expectsResponse;
 
     /** Parses one chunk and returns whether the client now waits for a response. */
     boolean endsInWait(byte[] bytes, int length) {
@@ -43,16 +43,16 @@ final class FrontendMessages {
             }
         }
         boolean complete = toSkip == 0 && head.position() == 0;
-        return complete && asksForAnswer;
+        return complete && expectsResponse;
     }
 
     private void take(byte next) {
-        asksForAnswer = false;
+        expectsResponse = false;
         head.put(next);
         boolean startup = phase == Phase.STARTUP;
         if (head.position() == (startup ? 8 : 5)) {
             head.flip();
-            asksForAnswer = startup ? readStartup() : readTyped();
+            expectsResponse = startup ? readStartup() : readTyped();
             head.clear();
         }
     }
@@ -72,6 +72,6 @@ final class FrontendMessages {
     private boolean readTyped() {
         int type = head.get();
         toSkip = head.getInt() - 4L;
-        return ASKING.indexOf(type) >= 0;
+        return REQUEST_TYPES.indexOf(type) >= 0;
     }
 }

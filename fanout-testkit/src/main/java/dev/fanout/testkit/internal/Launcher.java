@@ -52,7 +52,7 @@ public record Launcher(List<String> prefix, boolean asNobody) {
         return candidates.stream()
                 .filter(Launcher::works)
                 .findFirst()
-                .orElseThrow(Launcher::rootIsStuck)
+                .orElseThrow(Launcher::cannotDropRoot)
                 .inOwnSession();
     }
 
@@ -78,7 +78,7 @@ public record Launcher(List<String> prefix, boolean asNobody) {
                 Files.setAttribute(file, "unix:gid", NOBODY);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("Could not hand " + path + " over to the user of PostgreSQL", e);
+            throw new UncheckedIOException("Could not make the PostgreSQL user the owner of " + path, e);
         }
     }
 
@@ -117,7 +117,7 @@ public record Launcher(List<String> prefix, boolean asNobody) {
         return all;
     }
 
-    private static IllegalStateException rootIsStuck() {
+    private static IllegalStateException cannotDropRoot() {
         return new IllegalStateException(
                 "PostgreSQL refuses to run as root, and neither 'unshare -U' nor 'setpriv --reuid'"
                         + " works here. Run the tests as an ordinary user, install util-linux, or point"

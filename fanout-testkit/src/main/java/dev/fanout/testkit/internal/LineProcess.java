@@ -84,7 +84,7 @@ public final class LineProcess {
             input.write((line + "\n").getBytes(UTF_8));
             input.flush();
         } catch (IOException e) {
-            throw new UncheckedIOException("Process " + pid() + " does not read any more", e);
+            throw new UncheckedIOException("Process " + pid() + " no longer reads its standard input", e);
         }
     }
 
@@ -146,18 +146,18 @@ public final class LineProcess {
                     new ProcessBuilder(command).redirectErrorStream(true).start();
             started.complete(process);
             try (BufferedReader output = process.inputReader(UTF_8)) {
-                output.lines().forEach(this::hear);
+                output.lines().forEach(this::recordLine);
             }
         } catch (IOException e) {
             started.completeExceptionally(new UncheckedIOException("Could not start " + command, e));
         } catch (UncheckedIOException brokenPipe) {
-            hear("(output broke off: " + brokenPipe.getMessage() + ")");
+            recordLine("(output interrupted: " + brokenPipe.getMessage() + ")");
         } finally {
             end();
         }
     }
 
-    private void hear(String line) {
+    private void recordLine(String line) {
         lock.lock();
         try {
             lines.add(line);

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class LockFile implements AutoCloseable {
 
     /** A file operation. */
-    interface Work<R> {
+    interface LockedAction<R> {
         R run() throws IOException;
     }
 
@@ -23,7 +23,7 @@ final class LockFile implements AutoCloseable {
      * The locks that this JVM holds. MUST be checked before opening a file: closing any descriptor releases all of the
      * process's POSIX locks on that file, which would let other JVMs delete a running server's directory.
      */
-    private static final Set<Path> HELD_HERE = ConcurrentHashMap.newKeySet();
+    private static final Set<Path> LOCKED_BY_THIS_JVM = ConcurrentHashMap.newKeySet();
 
     private final Path file;
     private final FileChannel channel;
@@ -35,21 +35,21 @@ final class LockFile implements AutoCloseable {
 
     /** Runs the work while holding the lock, excluding other threads and JVMs. */
     @SuppressWarnings("try")
-    static <R> R exclusively(Path file, Work<R> work) {
+    static <R> R exclusively(Path file, LockedAction<R> lockedAction) {
         // File locks are per JVM, not per thread: two threads would get an exception instead of waiting.
         synchronized (LockFile.class) {
             try (FileChannel channel = open(file);
                     FileLock held = channel.lock()) {
-                return work.run();
+                return lockedAction.run();
             } catch (IOException e) {
-                throw new UncheckedIOException("Could not work under the lock " + file, e);
+                throw new UncheckedIOException("I/O error while acquiring or holding the lock " + file, e);
             }
         }
     }
 
     /** Acquires the lock until {@link #close()} or JVM exit. Returns empty if it is already held. */
     static Optional<LockFile> tryTake(Path file) throws IOException {
-        if (!HELD_HERE.add(file)) {
+        if (!LOCKED_BY_THIS_JVM.add(file)) {
             return Optional.empty();
         }
         FileChannel channel = open(file);
@@ -57,14 +57,14 @@ final class LockFile implements AutoCloseable {
             return Optional.of(new LockFile(file, channel));
         }
         channel.close();
-        HELD_HERE.remove(file);
+        LOCKED_BY_THIS_JVM.remove(file);
         return Optional.empty();
     }
 
     @Override
     public void close() throws IOException {
         channel.close();
-        HELD_HERE.remove(file);
+        LOCKED_BY_THIS_JVM.remove(file);
     }
 
     private static FileChannel open(Path file) throws IOException {

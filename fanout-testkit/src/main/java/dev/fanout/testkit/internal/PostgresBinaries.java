@@ -53,9 +53,9 @@ public final class PostgresBinaries {
     public static PostgresBinaries find(Launcher launcher) {
         URL archive = archive();
         try {
-            Path entry = Places.cache(launcher).resolve("postgres-" + fingerprint(archive) + "-" + LAYOUT);
+            Path entry = WorkDirectories.cache(launcher).resolve("postgres-" + fingerprint(archive) + "-" + LAYOUT);
             if (!Files.isDirectory(entry)) {
-                LockFile.exclusively(sibling(entry, ".lock"), () -> fill(entry, archive, launcher));
+                LockFile.exclusively(sibling(entry, ".lock"), () -> populate(entry, archive, launcher));
             }
             return new PostgresBinaries(entry, unpackedBin(entry), launcher);
         } catch (IOException e) {
@@ -83,9 +83,9 @@ public final class PostgresBinaries {
                             postgres.toRealPath().toString().hashCode(),
                             Files.size(postgres),
                             Files.getLastModifiedTime(postgres).toMillis());
-            Path entry = Places.cache(launcher).resolve("installed-" + key + "-" + LAYOUT);
+            Path entry = WorkDirectories.cache(launcher).resolve("installed-" + key + "-" + LAYOUT);
             if (!Files.isDirectory(entry)) {
-                LockFile.exclusively(sibling(entry, ".lock"), () -> fillInstalled(entry, bin, launcher));
+                LockFile.exclusively(sibling(entry, ".lock"), () -> populateFromInstalled(entry, bin, launcher));
             }
             return new PostgresBinaries(entry, bin, launcher);
         } catch (IOException e) {
@@ -118,7 +118,7 @@ public final class PostgresBinaries {
         }
     }
 
-    private static Path fill(Path entry, URL archive, Launcher launcher) throws IOException {
+    private static Path populate(Path entry, URL archive, Launcher launcher) throws IOException {
         if (Files.isDirectory(entry)) {
             return entry;
         }
@@ -131,7 +131,7 @@ public final class PostgresBinaries {
         return Files.move(partial, entry, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    private static Path fillInstalled(Path entry, Path bin, Launcher launcher) throws IOException {
+    private static Path populateFromInstalled(Path entry, Path bin, Launcher launcher) throws IOException {
         if (Files.isDirectory(entry)) {
             return entry;
         }
@@ -163,7 +163,7 @@ public final class PostgresBinaries {
                 "--no-instructions"));
         Command.Result result = Command.run(initdb, environment(), INITDB_LIMIT);
         if (result.exitCode() != 0) {
-            throw new IllegalStateException(initdb + " ended with " + result.exitCode() + ":\n" + result.output());
+            throw new IllegalStateException(initdb + " failed with exit code " + result.exitCode() + ":\n" + result.output());
         }
     }
 

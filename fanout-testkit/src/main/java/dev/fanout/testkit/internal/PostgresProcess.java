@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 public final class PostgresProcess {
 
     private static final int LINES_KEPT = 200;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final CompletableFuture<Process> started = new CompletableFuture<>();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -81,7 +81,7 @@ public final class PostgresProcess {
         signal.sendTo(pid());
         try {
             awaitEnd();
-        } catch (CompletionException stubborn) {
+        } catch (CompletionException survivors) {
             kill();
         }
     }
@@ -116,9 +116,9 @@ public final class PostgresProcess {
             Process process = builder.start();
             started.complete(process);
             try (BufferedReader lines = process.inputReader()) {
-                lines.lines().forEach(this::hear);
+                lines.lines().forEach(this::recordLine);
             }
-            ready.completeExceptionally(new IOException("It ended with exit code " + process.waitFor()));
+            ready.completeExceptionally(new IOException("The process exited with code " + process.waitFor()));
         } catch (IOException | RuntimeException | InterruptedException e) {
             started.completeExceptionally(e);
             ready.completeExceptionally(e);
@@ -127,7 +127,7 @@ public final class PostgresProcess {
         }
     }
 
-    private void hear(String line) {
+    private void recordLine(String line) {
         synchronized (log) {
             log.addLast(line);
             if (log.size() > LINES_KEPT) {
@@ -146,7 +146,7 @@ public final class PostgresProcess {
             throw new IllegalStateException(failure(command, String.valueOf(e.getCause())), e.getCause());
         } catch (TimeoutException e) {
             kill();
-            throw new IllegalStateException(failure(command, "It was not ready after " + limit), e);
+            throw new IllegalStateException(failure(command, "The server was not ready after " + limit), e);
         } catch (InterruptedException e) {
             kill();
             Thread.currentThread().interrupt();
@@ -154,8 +154,8 @@ public final class PostgresProcess {
         }
     }
 
-    private String failure(List<String> command, String why) {
-        return "PostgreSQL did not start: " + why + "\ncommand: " + String.join(" ", command) + "\nlog:\n" + log();
+    private String failure(List<String> command, String reason) {
+        return "PostgreSQL did not start: " + reason + "\ncommand: " + String.join(" ", command) + "\nlog:\n" + log();
     }
 
     private Stream<ProcessHandle> members() {
@@ -168,6 +168,6 @@ public final class PostgresProcess {
 
     // The log reaches end of file when its last writer exits, including orphans.
     private void awaitEnd() {
-        ended.copy().orTimeout(PATIENCE.toMillis(), TimeUnit.MILLISECONDS).join();
+        ended.copy().orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
     }
 }

@@ -55,7 +55,7 @@ public record PostgresSource(Kind kind, String value) {
             case "embedded" -> Kind.EMBEDDED;
             case "auto" -> settings.bin().isEmpty() && docker.getAsBoolean() ? Kind.DOCKER_OR_EMBEDDED : Kind.EMBEDDED;
             default ->
-                throw new IllegalStateException(SOURCE + " is '" + source + "'; it may be auto, docker or embedded.");
+                throw new IllegalStateException(SOURCE + " is '" + source + "'; it must be auto, docker or embedded.");
         };
         String image = kind == Kind.EMBEDDED
                 ? ""

@@ -23,8 +23,8 @@ public final class ProxiedConnection {
     private final Runnable roundTrip;
     private final Consumer<ProxiedConnection> atEnd;
     private final Thread toServer = new Thread(this::forwardRequests, "fanout-testkit-proxy-to-server");
-    private final Thread toClient = new Thread(this::forwardAnswers, "fanout-testkit-proxy-to-client");
-    private volatile boolean givenUp;
+    private final Thread toClient = new Thread(this::forwardResponses, "fanout-testkit-proxy-to-client");
+    private volatile boolean abandoned;
     private volatile boolean lost;
 
     /** Wraps an accepted client socket. The server connection is opened once the gate allows it. */
@@ -50,10 +50,10 @@ public final class ProxiedConnection {
 
     /** Ends both sides with a reset. */
     public void reset() {
-        givenUp = true;
+        abandoned = true;
         resetAndClose(client);
         resetAndClose(server);
-        gate.nudge();
+        gate.wakeWaiters();
     }
 
     /** Drops all further data without notifying either side. */
@@ -74,7 +74,7 @@ public final class ProxiedConnection {
     private void forwardRequests() {
         FrontendMessages messages = new FrontendMessages();
         try {
-            if (gate.pass(Flow.TO_SERVER, () -> givenUp)) {
+            if (gate.awaitOpen(Flow.TO_SERVER, () -> abandoned)) {
                 connect();
                 pump(client, server, Flow.TO_SERVER, (bytes, length) -> {
                     if (messages.endsInWait(bytes, length)) {
@@ -91,7 +91,7 @@ public final class ProxiedConnection {
         atEnd.accept(this);
     }
 
-    private void forwardAnswers() {
+    private void forwardResponses() {
         try {
             pump(server, client, Flow.TO_CLIENT, (bytes, length) -> {});
         } catch (IOException | InterruptedException broken) {
@@ -107,7 +107,7 @@ public final class ProxiedConnection {
     }
 
     private interface Listener {
-        void hear(byte[] bytes, int length);
+        void onBytes(byte[] bytes, int length);
     }
 
     private void pump(Socket from, Socket to, Flow flow, Listener listener) throws IOException, InterruptedException {
@@ -115,8 +115,8 @@ public final class ProxiedConnection {
         OutputStream out = to.getOutputStream();
         byte[] chunk = new byte[CHUNK];
         for (int read = in.read(chunk); read >= 0; read = in.read(chunk)) {
-            listener.hear(chunk, read);
-            if (!gate.pass(flow, () -> givenUp)) {
+            listener.onBytes(chunk, read);
+            if (!gate.awaitOpen(flow, () -> abandoned)) {
                 return;
             }
             if (!lost) {
@@ -124,7 +124,7 @@ public final class ProxiedConnection {
             }
         }
         // A black hole must also hold back the FIN.
-        if (gate.pass(flow, () -> givenUp) && !lost) {
+        if (gate.awaitOpen(flow, () -> abandoned) && !lost) {
             to.shutdownOutput();
         }
     }

@@ -49,22 +49,22 @@ public final class ProxyGate {
     }
 
     /** Wakes waiting threads so that they recheck their connection's state. */
-    void nudge() {
+    void wakeWaiters() {
         change(() -> {});
     }
 
     /** Waits until data may pass in a direction. Returns false if the connection is abandoned first. */
-    boolean pass(Flow flow, BooleanSupplier givenUp) throws InterruptedException {
+    boolean awaitOpen(Flow flow, BooleanSupplier abandoned) throws InterruptedException {
         lock.lockInterruptibly();
         try {
             long nanos = delay.toNanos();
-            while (!givenUp.getAsBoolean() && nanos > 0 && !delay.isZero()) {
+            while (!abandoned.getAsBoolean() && nanos > 0 && !delay.isZero()) {
                 nanos = changed.awaitNanos(nanos);
             }
-            while (!givenUp.getAsBoolean() && held.contains(flow)) {
+            while (!abandoned.getAsBoolean() && held.contains(flow)) {
                 changed.await();
             }
-            return !givenUp.getAsBoolean();
+            return !abandoned.getAsBoolean();
         } finally {
             lock.unlock();
         }

@@ -27,12 +27,12 @@ public final class ScratchDirectory implements AutoCloseable {
 
     /** Creates a directory in memory if there is enough, otherwise in the system's temporary directory. */
     public static ScratchDirectory temporary(Launcher launcher) {
-        return in(Places.forgetful(launcher));
+        return in(WorkDirectories.nonDurable(launcher));
     }
 
     /** Creates a directory in the user's cache, because the temporary directory may be in memory. */
     public static ScratchDirectory onDisk(Launcher launcher) {
-        return in(Places.cache(launcher));
+        return in(WorkDirectories.cache(launcher));
     }
 
     /** Makes a directory in the parent, which is created if it is missing. */
@@ -45,7 +45,7 @@ public final class ScratchDirectory implements AutoCloseable {
                 return create(base);
             });
         } catch (IOException e) {
-            throw new UncheckedIOException("Could not make a directory in " + parent, e);
+            throw new UncheckedIOException("Could not create a directory in " + parent, e);
         }
     }
 

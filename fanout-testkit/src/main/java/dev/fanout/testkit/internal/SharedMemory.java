@@ -17,11 +17,11 @@ import java.util.concurrent.locks.LockSupport;
 public final class SharedMemory {
 
     /** Linux's list of segments. On other systems there is no wait. */
-    private static final Path BLOCKS = Path.of("/proc/sysvipc/shm");
+    private static final Path SEGMENTS = Path.of("/proc/sysvipc/shm");
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final Duration LOOK = Duration.ofMillis(5);
-    private static final int LINE_OF_BLOCK = 6;
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+    private static final int SEGMENT_LINE = 6;
     private static final int ID = 1;
     private static final int ATTACHED = 6;
 
@@ -33,14 +33,14 @@ public final class SharedMemory {
      */
     public static void awaitFree(Path data) {
         Path left = data.resolve("postmaster.pid");
-        if (!Files.exists(left) || !Files.exists(BLOCKS)) {
+        if (!Files.exists(left) || !Files.exists(SEGMENTS)) {
             return;
         }
         try {
             List<String> server = Files.readAllLines(left);
-            long end = System.nanoTime() + PATIENCE.toNanos();
-            while (isAttached(server, Files.readAllLines(BLOCKS)) && System.nanoTime() - end < 0) {
-                LockSupport.parkNanos(LOOK.toNanos());
+            long end = System.nanoTime() + TIMEOUT.toNanos();
+            while (isAttached(server, Files.readAllLines(SEGMENTS)) && System.nanoTime() - end < 0) {
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -51,18 +51,18 @@ public final class SharedMemory {
      * Returns whether any process is attached to a server's segment.
      *
      * @param server the lines of its {@code postmaster.pid}; the seventh holds the segment's key and id
-     * @param blocks the kernel's list: key, id, permissions, size, two process ids, attach count and further fields
+     * @param segments the kernel's list: key, id, permissions, size, two process ids, attach count and further fields
      */
-    static boolean isAttached(List<String> server, List<String> blocks) {
-        if (server.size() <= LINE_OF_BLOCK) {
+    static boolean isAttached(List<String> server, List<String> segments) {
+        if (server.size() <= SEGMENT_LINE) {
             return false;
         }
-        String[] block = fields(server.get(LINE_OF_BLOCK));
-        return block.length > ID
-                && blocks.stream()
+        String[] segment = fields(server.get(SEGMENT_LINE));
+        return segment.length > ID
+                && segments.stream()
                         .map(SharedMemory::fields)
                         .anyMatch(one ->
-                                one.length > ATTACHED && one[ID].equals(block[ID]) && !one[ATTACHED].equals("0"));
+                                one.length > ATTACHED && one[ID].equals(segment[ID]) && !one[ATTACHED].equals("0"));
     }
 
     private static String[] fields(String line) {

@@ -24,7 +24,7 @@ final class AppendPlan {
     private final MemoryTransaction transaction;
     private final Instant now;
     private final EntityTable table;
-    private final EntityTable.Writes planned = new EntityTable.Writes();
+    private final EntityTable.EntityWrites planned = new EntityTable.EntityWrites();
 
     AppendPlan(MemoryTransaction transaction, Instant now) {
         this.transaction = transaction;
@@ -33,7 +33,7 @@ final class AppendPlan {
     }
 
     Result add(EntityAppend append) {
-        if (refusesBeforeItWaits(append)) {
+        if (checksVersionBeforeLocking(append)) {
             check(append, row(append.entity()));
         }
         transaction.database.transactions.lock(transaction, append.entity());
@@ -46,7 +46,7 @@ final class AppendPlan {
      * clause, which does not wait if the visible row does not match. An idempotency key is checked under the lock if
      * the row exists.
      */
-    private boolean refusesBeforeItWaits(EntityAppend append) {
+    private boolean checksVersionBeforeLocking(EntityAppend append) {
         boolean expects = append.expecting().orElse(0) > 0;
         return expects && (append.key().isEmpty() || row(append.entity()).isEmpty());
     }
@@ -54,11 +54,11 @@ final class AppendPlan {
     /** Adds the writes to the transaction and allocates outbox ids, after locking and in version order per entity. */
     void write() {
         transaction.entities.addAll(planned);
-        planned.events.forEach(event -> transaction.database.outbox.draw(transaction.outbox, event));
+        planned.events.forEach(event -> transaction.database.outbox.allocateIds(transaction.outbox, event));
     }
 
     private Optional<Result> repeated(EntityRef entity, String key) {
-        EntityTable.Key wanted = new EntityTable.Key(entity, key);
+        EntityTable.IdempotencyKey wanted = new EntityTable.IdempotencyKey(entity, key);
         return Optional.ofNullable(planned.keys.get(wanted))
                 .or(() -> Optional.ofNullable(transaction.entities.keys.get(wanted)))
                 .or(() -> table.key(wanted))
@@ -66,25 +66,25 @@ final class AppendPlan {
     }
 
     private Result write(EntityAppend append) {
-        Optional<EntityTable.Row> before = row(append.entity());
+        Optional<EntityTable.EntityRow> before = row(append.entity());
         check(append, before);
-        long no = before.map(EntityTable.Row::no).orElseGet(table::nextNo);
+        long no = before.map(EntityTable.EntityRow::no).orElseGet(table::nextNo);
         List<EventRow> events = events(append, no, version(before));
         long version = events.get(events.size() - 1).version();
         planned.events.addAll(events);
         planned.rows.put(append.entity(), after(append, before, no, version));
-        append.key().ifPresent(key -> planned.keys.put(new EntityTable.Key(append.entity(), key), repeat(events)));
+        append.key().ifPresent(key -> planned.keys.put(new EntityTable.IdempotencyKey(append.entity(), key), repeat(events)));
         return new Result.Written(version);
     }
 
-    private static void check(EntityAppend append, Optional<EntityTable.Row> before) {
+    private static void check(EntityAppend append, Optional<EntityTable.EntityRow> before) {
         long version = version(before);
         append.expecting().ifPresent(expected -> {
             if (expected != version) {
                 throw new VersionConflictException(append.entity(), expected, version, "version");
             }
         });
-        OptionalLong source = before.map(EntityTable.Row::sourceVersion).orElse(OptionalLong.empty());
+        OptionalLong source = before.map(EntityTable.EntityRow::sourceVersion).orElse(OptionalLong.empty());
         append.sourceVersion().ifPresent(given -> {
             if (source.isPresent() && given <= source.getAsLong()) {
                 throw new VersionConflictException(append.entity(), given, source.getAsLong(), "source version");
@@ -100,33 +100,33 @@ final class AppendPlan {
         return events;
     }
 
-    private static EntityTable.Row after(EntityAppend append, Optional<EntityTable.Row> before, long no, long version) {
+    private static EntityTable.EntityRow after(EntityAppend append, Optional<EntityTable.EntityRow> before, long no, long version) {
         OptionalLong source = append.sourceVersion().isPresent()
                 ? append.sourceVersion()
-                : before.map(EntityTable.Row::sourceVersion).orElse(OptionalLong.empty());
+                : before.map(EntityTable.EntityRow::sourceVersion).orElse(OptionalLong.empty());
         boolean deleted = append.events().get(append.events().size() - 1).deleted();
-        return new EntityTable.Row(no, version, source, state(append, before, deleted), deleted);
+        return new EntityTable.EntityRow(no, version, source, state(append, before, deleted), deleted);
     }
 
     /**
      * Computes the new state. A tombstone clears earlier state; an entity whose latest event is a tombstone has none.
      */
-    private static Optional<String> state(EntityAppend append, Optional<EntityTable.Row> before, boolean deleted) {
+    private static Optional<String> state(EntityAppend append, Optional<EntityTable.EntityRow> before, boolean deleted) {
         if (deleted) {
             return Optional.empty();
         }
         boolean cleared = append.events().stream().anyMatch(NewEvent::deleted);
-        return append.state().or(() -> cleared ? Optional.empty() : before.flatMap(EntityTable.Row::state));
+        return append.state().or(() -> cleared ? Optional.empty() : before.flatMap(EntityTable.EntityRow::state));
     }
 
-    private Optional<EntityTable.Row> row(EntityRef entity) {
+    private Optional<EntityTable.EntityRow> row(EntityRef entity) {
         return Optional.ofNullable(planned.rows.get(entity))
                 .or(() -> Optional.ofNullable(transaction.entities.rows.get(entity)))
                 .or(() -> table.row(entity));
     }
 
-    private static long version(Optional<EntityTable.Row> row) {
-        return row.map(EntityTable.Row::version).orElse(0L);
+    private static long version(Optional<EntityTable.EntityRow> row) {
+        return row.map(EntityTable.EntityRow::version).orElse(0L);
     }
 
     /** Builds the result returned to a later append with the same idempotency key. */

@@ -15,70 +15,70 @@ import java.util.stream.Stream;
 /** Stores the entities blocked for queue instances, with their undecided events. */
 final class BlockTable {
 
-    private final Map<Key, Row> blocks =
-            new TreeMap<>(Comparator.comparingLong(Key::instance).thenComparingLong(Key::entityNo));
-    private final Journal journal;
+    private final Map<BlockKey, BlockRow> blocks =
+            new TreeMap<>(Comparator.comparingLong(BlockKey::instance).thenComparingLong(BlockKey::entityNo));
+    private final UndoLog undoLog;
 
-    BlockTable(Journal journal) {
-        this.journal = journal;
+    BlockTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
     }
 
-    private record Key(long instance, long entityNo) {}
+    private record BlockKey(long instance, long entityNo) {}
 
     /** A block, and its events by version. */
-    record Row(Block block, int partition, Instant triedAt, NavigableMap<Long, LogTable.Row> events) {}
+    record BlockRow(Block block, int partition, Instant triedAt, NavigableMap<Long, LogTable.LogRow> events) {}
 
-    Stream<Row> rows() {
+    Stream<BlockRow> rows() {
         return blocks.values().stream();
     }
 
-    Stream<Row> rows(long instance) {
-        return rows().filter(row -> row.block().instance() == instance);
+    Stream<BlockRow> rows(long instance) {
+        return rows().filter(blockRow -> blockRow.block().instance() == instance);
     }
 
-    Optional<Row> find(long instance, long entityNo) {
-        return Optional.ofNullable(blocks.get(new Key(instance, entityNo)));
+    Optional<BlockRow> find(long instance, long entityNo) {
+        return Optional.ofNullable(blocks.get(new BlockKey(instance, entityNo)));
     }
 
     Stream<EventRow> events() {
-        return rows().flatMap(row -> row.events().values().stream()).map(LogTable.Row::event);
+        return rows().flatMap(blockRow -> blockRow.events().values().stream()).map(LogTable.LogRow::event);
     }
 
     void put(Block block, int partition, Instant now) {
-        Row row = new Row(
+        BlockRow blockRow = new BlockRow(
                 block,
                 partition,
                 now,
-                find(block.instance(), block.entityNo()).map(Row::events).orElseGet(TreeMap::new));
-        journal.put(blocks, new Key(block.instance(), block.entityNo()), row);
+                find(block.instance(), block.entityNo()).map(BlockRow::events).orElseGet(TreeMap::new));
+        undoLog.put(blocks, new BlockKey(block.instance(), block.entityNo()), blockRow);
     }
 
-    void add(long instance, LogTable.Row undecided) {
+    void add(long instance, LogTable.LogRow undecided) {
         long version = undecided.event().version();
         find(instance, undecided.event().entityNo())
-                .filter(row -> !row.events().containsKey(version))
-                .ifPresent(row -> journal.put(row.events(), version, undecided));
+                .filter(blockRow -> !blockRow.events().containsKey(version))
+                .ifPresent(blockRow -> undoLog.put(blockRow.events(), version, undecided));
     }
 
     void remove(Decided decided) {
         find(decided.instance(), decided.entityNo())
-                .ifPresent(row -> journal.removeIf(row.events(), version -> version <= decided.upTo()));
+                .ifPresent(blockRow -> undoLog.removeIf(blockRow.events(), version -> version <= decided.upTo()));
         if (decided.upTo() == Decided.ALL) {
-            journal.remove(blocks, new Key(decided.instance(), decided.entityNo()));
+            undoLog.remove(blocks, new BlockKey(decided.instance(), decided.entityNo()));
         }
     }
 
     void remove(Set<Long> instances) {
-        journal.removeIf(blocks, key -> instances.contains(key.instance()));
+        undoLog.removeIf(blocks, blockKey -> instances.contains(blockKey.instance()));
     }
 
     /** Unparks an entity and returns the number of discarded events. */
-    long unpark(Row row, boolean discard) {
-        Block was = row.block();
+    long unpark(BlockRow blockRow, boolean discard) {
+        Block was = blockRow.block();
         put(
                 new Block(was.instance(), was.entityNo(), was.attempts(), false, was.cause()),
-                row.partition(),
-                row.triedAt());
-        return journal.removeIf(row.events(), version -> discard);
+                blockRow.partition(),
+                blockRow.triedAt());
+        return undoLog.removeIf(blockRow.events(), version -> discard);
     }
 }

@@ -5,7 +5,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Holding;
-import dev.fanout.testkit.memory.QueueTable.Waiting;
+import dev.fanout.testkit.memory.QueueTable.QueuedItem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,58 +28,58 @@ import java.util.stream.Stream;
  */
 final class ClaimTable {
 
-    private static final String OVER = "its lease was over";
+    private static final String LEASE_EXPIRED = "its lease was over";
 
     /** An odd multiplier with well-mixed bits. */
-    private static final long SCATTER = 0x9E3779B97F4A7C15L;
+    private static final long HASH_MULTIPLIER = 0x9E3779B97F4A7C15L;
 
-    private final NavigableMap<Key, Instant> flights = new TreeMap<>();
-    private final NavigableMap<Key, Held> held = new TreeMap<>();
+    private final NavigableMap<ItemKey, Instant> leaseDeadlines = new TreeMap<>();
+    private final NavigableMap<ItemKey, UnsettledItem> unsettledItems = new TreeMap<>();
     /** Per instance queue, the last item in flight at the time of a claim. */
     private final Map<Long, Long> last = new HashMap<>();
 
-    private final Journal journal;
+    private final UndoLog undoLog;
     private final QueueTable queues;
 
-    ClaimTable(Journal journal, QueueTable queues) {
-        this.journal = journal;
+    ClaimTable(UndoLog undoLog, QueueTable queues) {
+        this.undoLog = undoLog;
         this.queues = queues;
     }
 
-    enum State {
+    enum ItemState {
         WAITING,
         IN_FLIGHT,
         BEHIND,
         DEAD
     }
 
-    private record Key(long line, long no) implements Comparable<Key> {
+    private record ItemKey(long instanceNo, long no) implements Comparable<ItemKey> {
 
         @Override
-        public int compareTo(Key other) {
-            return line == other.line ? Long.compare(no, other.no) : Long.compare(line, other.line);
+        public int compareTo(ItemKey other) {
+            return instanceNo == other.instanceNo ? Long.compare(no, other.no) : Long.compare(instanceNo, other.instanceNo);
         }
 
         /** Returns the rows of an instance queue, by item number. */
-        static <V> SortedMap<Key, V> of(long line, NavigableMap<Key, V> rows) {
-            return rows.subMap(new Key(line, 0), new Key(line + 1, 0));
+        static <V> SortedMap<ItemKey, V> of(long instanceNo, NavigableMap<ItemKey, V> rows) {
+            return rows.subMap(new ItemKey(instanceNo, 0), new ItemKey(instanceNo + 1, 0));
         }
     }
 
     /** An unacknowledged item that was moved out of its instance queue. */
-    record Held(Waiting item, State state, Instant due, int attempts, int failures, String cause, Instant since) {
+    record UnsettledItem(QueuedItem item, ItemState itemState, Instant due, int attempts, int failures, String cause, Instant since) {
 
-        private Held to(State other, Instant when) {
-            return new Held(item, other, when, attempts, failures, cause, since);
+        private UnsettledItem to(ItemState other, Instant when) {
+            return new UnsettledItem(item, other, when, attempts, failures, cause, since);
         }
 
-        private Held failed(int most, String why, Instant now) {
-            State next = failures + 1 < most ? State.WAITING : State.DEAD;
-            return new Held(item, next, due, attempts, failures + 1, why, now);
+        private UnsettledItem failed(int maxItems, String reason, Instant now) {
+            ItemState next = failures + 1 < maxItems ? ItemState.WAITING : ItemState.DEAD;
+            return new UnsettledItem(item, next, due, attempts, failures + 1, reason, now);
         }
 
         private boolean isOf(long entity) {
-            return state != State.DEAD && item.entityNo() == entity;
+            return itemState != ItemState.DEAD && item.entityNo() == entity;
         }
 
         private Claim claim() {
@@ -91,167 +91,167 @@ final class ClaimTable {
      * Returns whether a queue can be claimed in bulk: it is FIFO, no item remains up to the last one claimed, and all
      * held items are dead.
      */
-    boolean isPlain(long line) {
-        return queues.instance(line)
-                        .filter(row -> row.spec().policy() == Policy.FIFO)
+    boolean isBulkClaimable(long instanceNo) {
+        return queues.instance(instanceNo)
+                        .filter(instanceRow -> instanceRow.spec().policy() == Policy.FIFO)
                         .isPresent()
-                && queues.items(line).headMap(last.getOrDefault(line, 0L), true).isEmpty()
-                && of(line).allMatch(one -> one.state() == State.DEAD);
+                && queues.items(instanceNo).headMap(last.getOrDefault(instanceNo, 0L), true).isEmpty()
+                && of(instanceNo).allMatch(entry -> entry.itemState() == ItemState.DEAD);
     }
 
-    List<Claim> claim(long line, int most, Duration lease, int attempts, Instant now) {
-        return queues.instance(line)
-                .map(row -> claim(line, row.spec(), most, now.plus(lease), attempts, now))
+    List<Claim> claim(long instanceNo, int maxItems, Duration lease, int attempts, Instant now) {
+        return queues.instance(instanceNo)
+                .map(instanceRow -> claim(instanceNo, instanceRow.spec(), maxItems, now.plus(lease), attempts, now))
                 .orElseGet(List::of);
     }
 
-    private List<Claim> claim(long line, InstanceSpec spec, int most, Instant until, int attempts, Instant now) {
-        takeOverdue(line, attempts, now);
-        long busy = flying(line).size()
-                + of(line).filter(one -> one.state() == State.IN_FLIGHT).count();
-        int room = (int) Math.min(most, spec.inFlight() - busy);
+    private List<Claim> claim(long instanceNo, InstanceSpec spec, int maxItems, Instant until, int attempts, Instant now) {
+        expireLeases(instanceNo, attempts, now);
+        long busy = inFlight(instanceNo).size()
+                + of(instanceNo).filter(entry -> entry.itemState() == ItemState.IN_FLIGHT).count();
+        int capacity = (int) Math.min(maxItems, spec.inFlight() - busy);
         List<Claim> claims = new ArrayList<>();
         boolean inOrder = spec.policy() == Policy.FIFO;
-        for (Held one : due(line, now)) {
-            if (claims.size() < room && !(inOrder && isBlocked(one))) {
-                claims.add(fly(one, until));
+        for (UnsettledItem entry : due(instanceNo, now)) {
+            if (claims.size() < capacity && !(inOrder && isBlocked(entry))) {
+                claims.add(markInFlight(entry, until));
             }
         }
-        if (claims.size() >= room) {
+        if (claims.size() >= capacity) {
             return claims;
         }
         if (inOrder) {
-            putBehind(line, now);
+            putBehind(instanceNo, now);
         }
-        Set<Long> entities = inOrder ? entities(line) : Set.of();
-        waiting(line, spec.policy())
+        Set<Long> entities = inOrder ? entities(instanceNo) : Set.of();
+        waiting(instanceNo, spec.policy())
                 .filter(item -> !entities.contains(item.entityNo()))
-                .limit(room - claims.size())
-                .forEach(item -> claims.add(fly(item, until)));
-        flying(line).stream().mapToLong(Waiting::no).max().ifPresent(highest -> journal.put(last, line, highest));
+                .limit(capacity - claims.size())
+                .forEach(item -> claims.add(markInFlight(item, until)));
+        inFlight(instanceNo).stream().mapToLong(QueuedItem::no).max().ifPresent(highest -> undoLog.put(last, instanceNo, highest));
         return claims;
     }
 
-    private void takeOverdue(long line, int attempts, Instant now) {
-        for (Waiting item : flying(line)) {
-            if (!flights.getOrDefault(new Key(line, item.no()), now).isAfter(now)) {
+    private void expireLeases(long instanceNo, int attempts, Instant now) {
+        for (QueuedItem item : inFlight(instanceNo)) {
+            if (!leaseDeadlines.getOrDefault(new ItemKey(instanceNo, item.no()), now).isAfter(now)) {
                 take(item.instance(), item.no())
-                        .ifPresent(one ->
-                                put(new Held(one, State.IN_FLIGHT, now, 1, 0, "", now).failed(attempts, OVER, now)));
+                        .ifPresent(entry ->
+                                put(new UnsettledItem(entry, ItemState.IN_FLIGHT, now, 1, 0, "", now).failed(attempts, LEASE_EXPIRED, now)));
             }
         }
-        for (Held one : of(line).toList()) {
-            if (one.state() == State.IN_FLIGHT && !one.due().isAfter(now)) {
-                put(one.failed(attempts, OVER, now));
-                follow(line, one.item().entityNo(), now);
+        for (UnsettledItem entry : of(instanceNo).toList()) {
+            if (entry.itemState() == ItemState.IN_FLIGHT && !entry.due().isAfter(now)) {
+                put(entry.failed(attempts, LEASE_EXPIRED, now));
+                releaseNext(instanceNo, entry.item().entityNo(), now);
             }
         }
     }
 
-    private List<Held> due(long line, Instant now) {
-        return of(line).filter(one -> one.state() == State.WAITING && !one.due().isAfter(now))
-                .sorted(Comparator.comparing(Held::due))
+    private List<UnsettledItem> due(long instanceNo, Instant now) {
+        return of(instanceNo).filter(entry -> entry.itemState() == ItemState.WAITING && !entry.due().isAfter(now))
+                .sorted(Comparator.comparing(UnsettledItem::due))
                 .toList();
     }
 
     /** Returns whether the entity has an earlier unsettled event or any event in flight. */
-    private boolean isBlocked(Held one) {
-        long line = one.item().instance();
-        long entity = one.item().entityNo();
-        return flying(line).stream().anyMatch(item -> item.entityNo() == entity)
-                || of(line).filter(other -> other.isOf(entity))
-                        .anyMatch(other -> other.state() == State.IN_FLIGHT
-                                || (other.state() == State.WAITING
-                                        && other.item().no() < one.item().no()));
+    private boolean isBlocked(UnsettledItem entry) {
+        long instanceNo = entry.item().instance();
+        long entity = entry.item().entityNo();
+        return inFlight(instanceNo).stream().anyMatch(item -> item.entityNo() == entity)
+                || of(instanceNo).filter(other -> other.isOf(entity))
+                        .anyMatch(other -> other.itemState() == ItemState.IN_FLIGHT
+                                || (other.itemState() == ItemState.WAITING
+                                        && other.item().no() < entry.item().no()));
     }
 
-    private Claim fly(Held one, Instant until) {
-        Held next = new Held(
-                one.item(), State.IN_FLIGHT, until, one.attempts() + 1, one.failures(), one.cause(), one.since());
+    private Claim markInFlight(UnsettledItem entry, Instant until) {
+        UnsettledItem next = new UnsettledItem(
+                entry.item(), ItemState.IN_FLIGHT, until, entry.attempts() + 1, entry.failures(), entry.cause(), entry.since());
         put(next);
         return next.claim();
     }
 
-    private Claim fly(Waiting item, Instant until) {
-        journal.put(flights, new Key(item.instance(), item.no()), until);
+    private Claim markInFlight(QueuedItem item, Instant until) {
+        undoLog.put(leaseDeadlines, new ItemKey(item.instance(), item.no()), until);
         return new Claim(item.instance(), item.no(), 1, item.entityNo(), item.version(), 0);
     }
 
-    private void putBehind(long line, Instant now) {
-        Set<Long> blocked = of(line).filter(one -> one.state() != State.DEAD)
-                .map(one -> one.item().entityNo())
+    private void putBehind(long instanceNo, Instant now) {
+        Set<Long> blocked = of(instanceNo).filter(entry -> entry.itemState() != ItemState.DEAD)
+                .map(entry -> entry.item().entityNo())
                 .collect(Collectors.toSet());
-        List<Waiting> behind = blocked.isEmpty()
+        List<QueuedItem> behind = blocked.isEmpty()
                 ? List.of()
-                : waiting(line, Policy.FIFO)
+                : waiting(instanceNo, Policy.FIFO)
                         .filter(item -> blocked.contains(item.entityNo()))
                         .toList();
-        for (Waiting item : behind) {
-            take(line, item.no()).ifPresent(one -> put(new Held(one, State.BEHIND, now, 0, 0, "", now)));
+        for (QueuedItem item : behind) {
+            take(instanceNo, item.no()).ifPresent(entry -> put(new UnsettledItem(entry, ItemState.BEHIND, now, 0, 0, "", now)));
         }
     }
 
-    private Set<Long> entities(long line) {
+    private Set<Long> entities(long instanceNo) {
         Set<Long> entities = new HashSet<>();
-        flying(line).forEach(item -> entities.add(item.entityNo()));
+        inFlight(instanceNo).forEach(item -> entities.add(item.entityNo()));
         return entities;
     }
 
     /** Returns the items of an instance queue that are not in flight, in policy order. */
-    private Stream<Waiting> waiting(long line, Policy policy) {
-        NavigableMap<Long, Waiting> items = queues.items(line);
-        Stream<Waiting> inOrder = switch (policy) {
+    private Stream<QueuedItem> waiting(long instanceNo, Policy policy) {
+        NavigableMap<Long, QueuedItem> items = queues.items(instanceNo);
+        Stream<QueuedItem> inOrder = switch (policy) {
             case FIFO -> items.values().stream();
             case LIFO -> items.descendingMap().values().stream();
-            case RANDOM -> items.values().stream().sorted(Comparator.comparingLong(item -> item.no() * SCATTER));
+            case RANDOM -> items.values().stream().sorted(Comparator.comparingLong(item -> item.no() * HASH_MULTIPLIER));
         };
-        return inOrder.filter(item -> !flights.containsKey(new Key(line, item.no())));
+        return inOrder.filter(item -> !leaseDeadlines.containsKey(new ItemKey(instanceNo, item.no())));
     }
 
-    private List<Waiting> flying(long line) {
-        Map<Long, Waiting> items = queues.items(line);
-        return Key.of(line, flights).keySet().stream()
-                .flatMap(key -> Stream.ofNullable(items.get(key.no())))
+    private List<QueuedItem> inFlight(long instanceNo) {
+        Map<Long, QueuedItem> items = queues.items(instanceNo);
+        return ItemKey.of(instanceNo, leaseDeadlines).keySet().stream()
+                .flatMap(itemKey -> Stream.ofNullable(items.get(itemKey.no())))
                 .toList();
     }
 
     /** Deletes the held items of removed instances. */
     long sweep() {
-        return journal.removeIf(held, key -> queues.instance(key.line()).isEmpty());
+        return undoLog.removeIf(unsettledItems, itemKey -> queues.instance(itemKey.instanceNo()).isEmpty());
     }
 
     /** Deletes the held items of instance queues whose stream was deleted. */
-    long remove(Set<Long> lines, int limit) {
-        journal.removeIf(flights, key -> lines.contains(key.line()));
-        return journal.removeIf(held, key -> lines.contains(key.line()), limit);
+    long remove(Set<Long> instanceNos, int limit) {
+        undoLog.removeIf(leaseDeadlines, itemKey -> instanceNos.contains(itemKey.instanceNo()));
+        return undoLog.removeIf(unsettledItems, itemKey -> instanceNos.contains(itemKey.instanceNo()), limit);
     }
 
     /** Returns the unacknowledged items of all instance queues, including dead ones. */
-    Stream<Waiting> unsettled() {
+    Stream<QueuedItem> unsettled() {
         return Stream.concat(
-                queues.instances().flatMap(row -> queues.items(row.no()).values().stream()),
-                held.values().stream().map(Held::item));
+                queues.instances().flatMap(instanceRow -> queues.items(instanceRow.no()).values().stream()),
+                unsettledItems.values().stream().map(UnsettledItem::item));
     }
 
-    private Stream<Held> of(long line) {
-        return Key.of(line, held).values().stream();
+    private Stream<UnsettledItem> of(long instanceNo) {
+        return ItemKey.of(instanceNo, unsettledItems).values().stream();
     }
 
-    private void put(Held one) {
-        journal.put(held, new Key(one.item().instance(), one.item().no()), one);
+    private void put(UnsettledItem entry) {
+        undoLog.put(unsettledItems, new ItemKey(entry.item().instance(), entry.item().no()), entry);
     }
 
-    private Optional<Waiting> take(long line, long no) {
-        journal.remove(flights, new Key(line, no));
-        return queues.take(line, no);
+    private Optional<QueuedItem> take(long instanceNo, long no) {
+        undoLog.remove(leaseDeadlines, new ItemKey(instanceNo, no));
+        return queues.take(instanceNo, no);
     }
 
     /** Makes an entity's next event claimable after its predecessor is settled. */
-    private void follow(long line, long entity, Instant now) {
-        of(line).filter(one -> one.isOf(entity))
+    private void releaseNext(long instanceNo, long entity, Instant now) {
+        of(instanceNo).filter(entry -> entry.isOf(entity))
                 .findFirst()
-                .filter(one -> one.state() == State.BEHIND)
-                .ifPresent(one -> put(one.to(State.WAITING, now)));
+                .filter(entry -> entry.itemState() == ItemState.BEHIND)
+                .ifPresent(entry -> put(entry.to(ItemState.WAITING, now)));
     }
 
     /** Deletes a completed item. Returns false if the caller has lost the claim. */
@@ -261,68 +261,68 @@ final class ClaimTable {
         }
         boolean owned = owned(claim).isPresent();
         if (owned) {
-            journal.remove(held, new Key(claim.line(), claim.no()));
-            follow(claim.line(), claim.entityNo(), now);
+            undoLog.remove(unsettledItems, new ItemKey(claim.line(), claim.no()));
+            releaseNext(claim.line(), claim.entityNo(), now);
         }
         return owned;
     }
 
     /** Applies {@code how} to a claimed item. Returns false if the caller has lost the claim. */
-    boolean hold(Claim claim, Holding how, Instant now) {
-        Optional<Held> owned = claim.attempt() == 1
+    boolean hold(Claim claim, Holding update, Instant now) {
+        Optional<UnsettledItem> owned = claim.attempt() == 1
                 ? take(claim)
-                        .map(item -> new Held(item, State.IN_FLIGHT, now, 1, 0, "", now))
+                        .map(item -> new UnsettledItem(item, ItemState.IN_FLIGHT, now, 1, 0, "", now))
                         .or(() -> owned(claim))
                 : owned(claim);
-        owned.ifPresent(one -> {
-            Held next = how.failed() ? one.failed(how.attempts(), String.valueOf(how.cause()), now) : one;
-            State state = how.inFlight() ? State.IN_FLIGHT : State.WAITING;
-            put(next.state() == State.DEAD ? next : next.to(state, now.plus(how.after())));
-            follow(claim.line(), claim.entityNo(), now);
+        owned.ifPresent(entry -> {
+            UnsettledItem next = update.failed() ? entry.failed(update.attempts(), String.valueOf(update.cause()), now) : entry;
+            ItemState itemState = update.inFlight() ? ItemState.IN_FLIGHT : ItemState.WAITING;
+            put(next.itemState() == ItemState.DEAD ? next : next.to(itemState, now.plus(update.after())));
+            releaseNext(claim.line(), claim.entityNo(), now);
         });
         return owned.isPresent();
     }
 
-    private Optional<Held> owned(Claim claim) {
-        return Optional.ofNullable(held.get(new Key(claim.line(), claim.no())))
-                .filter(one -> one.state() == State.IN_FLIGHT && one.attempts() == claim.attempt())
-                .filter(one -> isOf(claim, one.item()));
+    private Optional<UnsettledItem> owned(Claim claim) {
+        return Optional.ofNullable(unsettledItems.get(new ItemKey(claim.line(), claim.no())))
+                .filter(entry -> entry.itemState() == ItemState.IN_FLIGHT && entry.attempts() == claim.attempt())
+                .filter(entry -> matches(claim, entry.item()));
     }
 
     /** Removes a claimed item from its instance queue, if present. */
-    private Optional<Waiting> take(Claim claim) {
-        Waiting item = queues.items(claim.line()).get(claim.no());
-        return item != null && isOf(claim, item) ? take(claim.line(), claim.no()) : Optional.empty();
+    private Optional<QueuedItem> take(Claim claim) {
+        QueuedItem item = queues.items(claim.line()).get(claim.no());
+        return item != null && matches(claim, item) ? take(claim.line(), claim.no()) : Optional.empty();
     }
 
     /**
      * Checks that a claim refers to this item. A crash can lose items that were already claimed, and their numbers are
      * then reused for other events.
      */
-    private static boolean isOf(Claim claim, Waiting item) {
+    private static boolean matches(Claim claim, QueuedItem item) {
         return claim.entityNo() == item.entityNo() && claim.version() == item.version();
     }
 
     /** Returns the queued and held items of an instance, excluding dead ones. */
-    List<Waiting> unsettled(long line) {
+    List<QueuedItem> unsettled(long instanceNo) {
         return Stream.concat(
-                        queues.items(line).values().stream(),
-                        of(line).filter(one -> one.state() != State.DEAD).map(Held::item))
+                        queues.items(instanceNo).values().stream(),
+                        of(instanceNo).filter(entry -> entry.itemState() != ItemState.DEAD).map(UnsettledItem::item))
                 .toList();
     }
 
-    boolean hasDue(long line, Instant now) {
-        return of(line).anyMatch(one -> (one.state() == State.WAITING || one.state() == State.IN_FLIGHT)
-                && !one.due().isAfter(now));
+    boolean hasDue(long instanceNo, Instant now) {
+        return of(instanceNo).anyMatch(entry -> (entry.itemState() == ItemState.WAITING || entry.itemState() == ItemState.IN_FLIGHT)
+                && !entry.due().isAfter(now));
     }
 
-    List<Held> dead(long line) {
-        return of(line).filter(one -> one.state() == State.DEAD)
-                .sorted(Comparator.comparing(Held::since))
+    List<UnsettledItem> dead(long instanceNo) {
+        return of(instanceNo).filter(entry -> entry.itemState() == ItemState.DEAD)
+                .sorted(Comparator.comparing(UnsettledItem::since))
                 .toList();
     }
 
-    void revive(Held one, Instant now) {
-        put(new Held(one.item(), State.WAITING, now, one.attempts(), 0, one.cause(), one.since()));
+    void requeueDead(UnsettledItem entry, Instant now) {
+        put(new UnsettledItem(entry.item(), ItemState.WAITING, now, entry.attempts(), 0, entry.cause(), entry.since()));
     }
 }

@@ -22,33 +22,33 @@ import java.util.function.IntPredicate;
  */
 final class CursorTable {
 
-    private final Map<Place, Cursor> cursors = new HashMap<>();
-    private final Map<Gate, SortedSet<Long>> gates = new HashMap<>();
-    private final Journal journal;
+    private final Map<CursorKey, Cursor> cursors = new HashMap<>();
+    private final Map<GateKey, SortedSet<Long>> gates = new HashMap<>();
+    private final UndoLog undoLog;
 
-    CursorTable(Journal journal) {
-        this.journal = journal;
+    CursorTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
     }
 
-    record Place(int attachment, int partition) {}
+    record CursorKey(int attachment, int partition) {}
 
-    private record Gate(int attachment, long entity) {}
+    private record GateKey(int attachment, long entity) {}
 
     void attach(Layout.Attachment attachment, int partition, long position) {
-        journal.put(cursors, new Place(attachment.no(), partition), new Cursor(0, position, Counts.NONE));
+        undoLog.put(cursors, new CursorKey(attachment.no(), partition), new Cursor(0, position, Counts.NONE));
     }
 
     Cursor cursor(Layout.Attachment attachment, int partition) {
-        return cursor(new Place(attachment.no(), partition));
+        return cursor(new CursorKey(attachment.no(), partition));
     }
 
-    Cursor cursor(Place place) {
-        return cursors.getOrDefault(place, Cursor.START);
+    Cursor cursor(CursorKey cursorKey) {
+        return cursors.getOrDefault(cursorKey, Cursor.START);
     }
 
-    void pullBack(Place place, long end) {
-        Cursor known = cursor(place);
-        journal.put(cursors, place, new Cursor(known.step() + 1, end, known.counts()));
+    void rewind(CursorKey cursorKey, long end) {
+        Cursor known = cursor(cursorKey);
+        undoLog.put(cursors, cursorKey, new Cursor(known.step() + 1, end, known.counts()));
     }
 
     OptionalLong gate(Layout.Attachment attachment, long entity) {
@@ -56,16 +56,16 @@ final class CursorTable {
     }
 
     OptionalLong gate(int attachment, long entity) {
-        SortedSet<Long> versions = gates.get(new Gate(attachment, entity));
+        SortedSet<Long> versions = gates.get(new GateKey(attachment, entity));
         return versions == null || versions.isEmpty() ? OptionalLong.empty() : OptionalLong.of(versions.last());
     }
 
     /** Returns the highest applied version of each entity numbered above {@code after}. */
     SortedMap<Long, Long> gates(Layout.Attachment attachment, long after) {
         SortedMap<Long, Long> found = new TreeMap<>();
-        gates.forEach((gate, versions) -> {
-            if (gate.attachment() == attachment.no() && gate.entity() > after && !versions.isEmpty()) {
-                found.put(gate.entity(), versions.last());
+        gates.forEach((gateKey, versions) -> {
+            if (gateKey.attachment() == attachment.no() && gateKey.entity() > after && !versions.isEmpty()) {
+                found.put(gateKey.entity(), versions.last());
             }
         });
         return found;
@@ -73,35 +73,35 @@ final class CursorTable {
 
     /** Rejects a write that is not based on the latest checkpoint. */
     void check(int attachment, int partition, Cursor from) {
-        Cursor head = cursor(new Place(attachment, partition));
+        Cursor head = cursor(new CursorKey(attachment, partition));
         if (head.step() != from.step() || head.position() != from.position()) {
             throw new ForgottenException("the cursor of attachment " + attachment + ", partition " + partition
-                    + " stands at step " + head.step() + ", position " + head.position() + ", and not at " + from.step()
-                    + ", " + from.position() + "; nothing was written");
+                    + " is at checkpoint " + head.step() + ", position " + head.position() + ", not at checkpoint " + from.step()
+                    + ", position " + from.position() + "; nothing was written");
         }
     }
 
-    void advance(Advance step) {
-        Layout.Attachment attachment = step.attachment();
-        journal.put(cursors, new Place(attachment.no(), step.partition()), step.to());
-        step.passed().forEach((entity, version) -> change(attachment, entity, versions -> versions.remove(version)));
-        note(attachment, step.gates());
+    void advance(Advance checkpoint) {
+        Layout.Attachment attachment = checkpoint.attachment();
+        undoLog.put(cursors, new CursorKey(attachment.no(), checkpoint.partition()), checkpoint.to());
+        checkpoint.passed().forEach((entity, version) -> change(attachment, entity, versions -> versions.remove(version)));
+        recordApplied(attachment, checkpoint.gates());
     }
 
-    void note(Layout.Attachment attachment, Map<Long, Long> applied) {
+    void recordApplied(Layout.Attachment attachment, Map<Long, Long> applied) {
         applied.forEach((entity, version) -> change(attachment, entity, versions -> versions.add(version)));
     }
 
     /** Deletes the rows of ended attachments. */
-    long sweep(IntPredicate over) {
-        return journal.removeIf(cursors, place -> over.test(place.attachment()))
-                + journal.removeIf(gates, gate -> over.test(gate.attachment()));
+    long sweep(IntPredicate ended) {
+        return undoLog.removeIf(cursors, cursorKey -> ended.test(cursorKey.attachment()))
+                + undoLog.removeIf(gates, gateKey -> ended.test(gateKey.attachment()));
     }
 
     private void change(Layout.Attachment attachment, long entity, Consumer<SortedSet<Long>> change) {
-        Gate gate = new Gate(attachment.no(), entity);
-        SortedSet<Long> versions = new TreeSet<>(gates.getOrDefault(gate, Collections.emptySortedSet()));
+        GateKey gateKey = new GateKey(attachment.no(), entity);
+        SortedSet<Long> versions = new TreeSet<>(gates.getOrDefault(gateKey, Collections.emptySortedSet()));
         change.accept(versions);
-        journal.put(gates, gate, versions);
+        undoLog.put(gates, gateKey, versions);
     }
 }

@@ -10,6 +10,6 @@ public final class DeadlockException extends FanoutException {
 
     DeadlockException(Object row, MemoryTransaction holder) {
         super("deadlock: transaction " + holder + " holds the lock on " + row
-                + " and waits for this one; roll back, and lock in one order");
+                + " and waits for this transaction; roll back, and acquire locks in a consistent order");
     }
 }

@@ -26,22 +26,22 @@ import java.util.stream.Stream;
 /** Stores entities, their events and their idempotency keys. */
 final class EntityTable {
 
-    private final Map<EntityRef, Row> rows = new HashMap<>();
+    private final Map<EntityRef, EntityRow> rows = new HashMap<>();
     private final Map<EntityRef, NavigableMap<Long, EventRow>> events = new HashMap<>();
     private final Map<Long, EntityRef> names = new HashMap<>();
-    private final Map<Key, Result.Repeated> keys = new HashMap<>();
-    private final Journal journal;
+    private final Map<IdempotencyKey, Result.Repeated> keys = new HashMap<>();
+    private final UndoLog undoLog;
     private final Sequence numbers;
     private final Sequence inserts;
 
-    EntityTable(Journal journal) {
-        this.journal = journal;
-        this.numbers = journal.sequence(1, Journal.AHEAD);
-        this.inserts = journal.sequence(1, Journal.AHEAD);
+    EntityTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
+        this.numbers = undoLog.sequence(1, UndoLog.AHEAD);
+        this.inserts = undoLog.sequence(1, UndoLog.AHEAD);
     }
 
     /** An entity as stored. */
-    record Row(long no, long version, OptionalLong sourceVersion, Optional<String> state, boolean deleted) {
+    record EntityRow(long no, long version, OptionalLong sourceVersion, Optional<String> state, boolean deleted) {
 
         Entity entity(EntityRef ref, Codec codec) {
             return new Entity(ref, version, sourceVersion, state.map(json -> Payload.of(json, codec)), deleted);
@@ -49,27 +49,27 @@ final class EntityTable {
     }
 
     /** An idempotency key, unique per entity. */
-    record Key(EntityRef entity, String key) {}
+    record IdempotencyKey(EntityRef entity, String key) {}
 
     /** The uncommitted writes of a transaction, or the planned writes of an append. */
-    static final class Writes {
+    static final class EntityWrites {
 
-        final Map<EntityRef, Row> rows = new HashMap<>();
+        final Map<EntityRef, EntityRow> rows = new HashMap<>();
         final List<EventRow> events = new ArrayList<>();
-        final Map<Key, Result.Repeated> keys = new HashMap<>();
+        final Map<IdempotencyKey, Result.Repeated> keys = new HashMap<>();
 
-        void addAll(Writes more) {
+        void addAll(EntityWrites more) {
             rows.putAll(more.rows);
             events.addAll(more.events);
             keys.putAll(more.keys);
         }
     }
 
-    Optional<Row> row(EntityRef entity) {
+    Optional<EntityRow> row(EntityRef entity) {
         return Optional.ofNullable(rows.get(entity));
     }
 
-    Optional<Result.Repeated> key(Key key) {
+    Optional<Result.Repeated> key(IdempotencyKey key) {
         return Optional.ofNullable(keys.get(key));
     }
 
@@ -109,11 +109,11 @@ final class EntityTable {
 
     /** Deletes an event, and its append's idempotency key if it is that append's first event. */
     void remove(EventRow event) {
-        journal.remove(events(event.entity()), event.version());
-        journal.removeIf(keys, key -> key.entity().equals(event.entity()) && isOf(event, key));
+        undoLog.remove(events(event.entity()), event.version());
+        undoLog.removeIf(keys, key -> key.entity().equals(event.entity()) && isOf(event, key));
     }
 
-    private boolean isOf(EventRow event, Key key) {
+    private boolean isOf(EventRow event, IdempotencyKey key) {
         Result.Repeated append = keys.get(key);
         return append != null && append.events().get(0).version() == event.version();
     }
@@ -125,7 +125,7 @@ final class EntityTable {
 
     /** Returns the number of events ever committed. */
     long events() {
-        return rows.values().stream().mapToLong(Row::version).sum();
+        return rows.values().stream().mapToLong(EntityRow::version).sum();
     }
 
     /** Returns the entities in a number range, in ascending order. */
@@ -137,7 +137,7 @@ final class EntityTable {
                 .map(entry -> new Numbered(
                         entry.getKey(),
                         entry.getValue(),
-                        row(entry.getValue()).map(Row::version).orElse(0L)))
+                        row(entry.getValue()).map(EntityRow::version).orElse(0L)))
                 .toList();
     }
 
@@ -150,13 +150,13 @@ final class EntityTable {
         return inserts.next();
     }
 
-    void commit(Writes writes) {
-        writes.rows.forEach((entity, row) -> {
-            journal.put(rows, entity, row);
-            journal.put(names, row.no(), entity);
+    void commit(EntityWrites entityWrites) {
+        entityWrites.rows.forEach((entity, entityRow) -> {
+            undoLog.put(rows, entity, entityRow);
+            undoLog.put(names, entityRow.no(), entity);
         });
-        writes.keys.forEach((key, repeat) -> journal.put(keys, key, repeat));
-        writes.events.forEach(event -> journal.put(events(event.entity()), event.version(), event));
+        entityWrites.keys.forEach((key, repeat) -> undoLog.put(keys, key, repeat));
+        entityWrites.events.forEach(event -> undoLog.put(events(event.entity()), event.version(), event));
     }
 
     /** Reads a page of events for {@code History.read}. */
@@ -167,24 +167,24 @@ final class EntityTable {
             history(no).stream().filter(event -> event.version() > from).forEach(all::add);
         }
         List<LogRecord> records = new ArrayList<>();
-        int looked = 0;
-        long left = bytes;
+        int scanned = 0;
+        long remaining = bytes;
         for (EventRow event : all) {
-            left -= event.size();
-            if (looked == limit || (left < 0 && looked > 0)) {
+            remaining -= event.size();
+            if (scanned == limit || (remaining < 0 && scanned > 0)) {
                 break;
             }
-            looked++;
+            scanned++;
             if (event.streams().contains(stream)) {
                 records.add(new LogRecord(0, Instant.EPOCH, event.entityNo(), event.size(), event.event(codec)));
             }
         }
-        EventRow last = looked == 0 ? null : all.get(looked - 1);
+        EventRow last = scanned == 0 ? null : all.get(scanned - 1);
         return new Page(
                 records,
-                looked,
+                scanned,
                 last == null ? 0 : last.entityNo(),
                 last == null ? 0 : last.version(),
-                looked < all.size());
+                scanned < all.size());
     }
 }

@@ -37,16 +37,16 @@ final class LayoutTable {
     /** The timeline in which each incarnation began. */
     private final NavigableMap<Integer, Integer> timelines = new TreeMap<>(Map.of(0, 1));
 
-    private final Journal journal;
+    private final UndoLog undoLog;
     private final Sequence streamNumbers;
     private final Sequence attachmentNumbers;
     private boolean opened;
     private int timeline = 1;
 
-    LayoutTable(Journal journal) {
-        this.journal = journal;
-        this.streamNumbers = journal.sequence(1, Journal.AHEAD);
-        this.attachmentNumbers = journal.sequence(1, Journal.AHEAD);
+    LayoutTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
+        this.streamNumbers = undoLog.sequence(1, UndoLog.AHEAD);
+        this.attachmentNumbers = undoLog.sequence(1, UndoLog.AHEAD);
     }
 
     /** Returns the layout, or empty until a store has been opened. */
@@ -117,28 +117,28 @@ final class LayoutTable {
         int no = known == null ? Math.toIntExact(streamNumbers.next()) : known.no();
         Stream stream = new Stream(
                 no, spec.name(), spec.entityTypes(), spec.partitions(), spec.lane(), spec.partitioner(), retention);
-        journal.put(streams, spec.name(), stream);
+        undoLog.put(streams, spec.name(), stream);
     }
 
     private static void check(Stream stored, StreamSpec declared) {
         if (stored.partitions() != declared.partitions()) {
-            throw refused(stored, "partitions", stored.partitions(), declared.partitions());
+            throw mismatch(stored, "partitions", stored.partitions(), declared.partitions());
         }
         if (stored.partitioner() != declared.partitioner()) {
-            throw refused(stored, "partitioner", stored.partitioner(), declared.partitioner());
+            throw mismatch(stored, "partitioner", stored.partitioner(), declared.partitioner());
         }
         if (stored.lane() != declared.lane()) {
-            throw refused(stored, "lane", stored.lane(), declared.lane());
+            throw mismatch(stored, "lane", stored.lane(), declared.lane());
         }
         if (!stored.entityTypes().equals(declared.entityTypes())) {
-            throw refused(
+            throw mismatch(
                     stored, "entity types", new TreeSet<>(stored.entityTypes()), new TreeSet<>(declared.entityTypes()));
         }
     }
 
-    private static StartRefusedException refused(Stream stream, String what, Object stored, Object declared) {
-        return new StartRefusedException("stream " + stream.name() + ": stored " + what + " " + stored + ", declared "
-                + declared + "; declare what is stored");
+    private static StartRefusedException mismatch(Stream stream, String setting, Object stored, Object declared) {
+        return new StartRefusedException("stream " + stream.name() + ": stored " + setting + " " + stored + ", declared "
+                + declared + "; stored settings win: declare the same, or use another name");
     }
 
     /** Adds a child if it is new. A detached child stays detached. */
@@ -181,40 +181,40 @@ final class LayoutTable {
                 child.delay(),
                 target(child),
                 before == null ? 0 : before.attachment().generation());
-        journal.put(children, child.name(), new Stored(attachment, State.ATTACHED, false));
+        undoLog.put(children, child.name(), new Stored(attachment, State.ATTACHED, false));
         keepFilter(child);
         return attachment;
     }
 
     /** Gives an attached child a new attachment number and epoch for a backfill. */
     Attachment renew(Attachment child, String epoch) {
-        Attachment renewed = Attached.anew(child, attachmentNo(), child.child(), child.generation(), epoch);
+        Attachment renewed = AttachmentCopies.renewed(child, attachmentNo(), child.child(), child.generation(), epoch);
         change(child.child(), stored -> new Stored(renewed, stored.state(), true));
         return renewed;
     }
 
     /** Adds the attachment that backfills a new generation of a child's store. */
-    Attachment addCopy(Attachment child, int generation, String epoch) {
+    Attachment addGeneration(Attachment child, int generation, String epoch) {
         Stream stream = stream(child.stream()).orElseThrow();
         Limits.checkChildren(stream.name(), 1 + attached(stream));
-        Attachment copy =
-                Attached.anew(child, attachmentNo(), Attachment.copyOf(child.child(), generation), generation, epoch);
-        journal.put(children, copy.child(), new Stored(copy, State.ATTACHED, false));
-        return copy;
+        Attachment replacement =
+                AttachmentCopies.renewed(child, attachmentNo(), Attachment.copyOf(child.child(), generation), generation, epoch);
+        undoLog.put(children, replacement.child(), new Stored(replacement, State.ATTACHED, false));
+        return replacement;
     }
 
-    void removeCopy(Attachment copy) {
-        journal.remove(children, copy.child());
+    void removeGeneration(Attachment replacement) {
+        undoLog.remove(children, replacement.child());
     }
 
     /** Replaces a child's attachment with the new generation, carrying over changes made to the child meanwhile. */
-    void replace(Attachment old, Attachment copy) {
-        Stored stored = child(copy.child()).orElseThrow();
-        Attachment serving = Attached.delayed(
-                Attached.anew(copy, copy.no(), old.child(), copy.generation(), copy.epoch()), old.delay());
-        removeCopy(copy);
+    void replace(Attachment old, Attachment replacement) {
+        Stored stored = child(replacement.child()).orElseThrow();
+        Attachment serving = AttachmentCopies.delayed(
+                AttachmentCopies.renewed(replacement, replacement.no(), old.child(), replacement.generation(), replacement.epoch()), old.delay());
+        removeGeneration(replacement);
         Stored served = new Stored(serving, stored.state(), stored.needsRebuild());
-        journal.put(children, old.child(), with(served, serving));
+        undoLog.put(children, old.child(), with(served, serving));
     }
 
     void rebuilt(Attachment child, boolean needsRebuild) {
@@ -246,19 +246,19 @@ final class LayoutTable {
     private Stream streamOf(Declaration.Child child, String name) {
         return stream(name)
                 .orElseThrow(() -> new StartRefusedException(
-                        "child " + child.name() + ": no stream " + name + "; there are " + streams.keySet()));
+                        "child " + child.name() + ": no stream " + name + "; declare it, or use one of " + streams.keySet()));
     }
 
     private void check(Stored stored, Declaration.Child declared) {
         Attachment attachment = stored.attachment();
         if (!attachment.target().equals(target(declared))) {
             throw new StartRefusedException("child " + declared.name() + ": stored to publish to " + attachment.target()
-                    + ", declared to " + declared.target() + "; declare what is stored");
+                    + ", declared to " + declared.target() + "; stored settings win: declare the same, or use another name");
         }
         Stream stream = stream(attachment.stream()).orElseThrow();
         if (!stream.name().equals(streamOf(declared, declared.stream()).name())) {
             throw new StartRefusedException("child " + declared.name() + ": stored on stream " + stream.name()
-                    + ", declared on " + declared.stream() + "; declare what is stored");
+                    + ", declared on " + declared.stream() + "; stored settings win: declare the same, or use another name");
         }
         checkKind(stored, declared);
         Limits.checkSameDelay(declared.name(), declared.delay(), attachment.delay());
@@ -267,19 +267,19 @@ final class LayoutTable {
     private static void checkKind(Stored stored, Declaration.Child declared) {
         if (!stored.attachment().kind().equals(declared.kind())) {
             throw new StartRefusedException("child " + declared.name() + ": stored as "
-                    + stored.attachment().kind() + ", declared as " + declared.kind() + "; declare what is stored");
+                    + stored.attachment().kind() + ", declared as " + declared.kind() + "; stored settings win: declare the same, or use another name");
         }
     }
 
     private void keepFilter(Declaration.Child child) {
-        journal.put(filters, child.name(), String.valueOf(child.filter()));
+        undoLog.put(filters, child.name(), String.valueOf(child.filter()));
     }
 
     private void checkFilter(Declaration.Child declared) {
         String stored = filters.get(declared.name());
         if (!String.valueOf(declared.filter()).equals(stored)) {
             throw new StartRefusedException("child " + declared.name() + ": stored with filter " + stored
-                    + ", declared with " + declared.filter() + "; declare what is stored");
+                    + ", declared with " + declared.filter() + "; stored settings win: declare the same, or use another name");
         }
     }
 
@@ -292,7 +292,7 @@ final class LayoutTable {
                         known -> known.no() == attachment.no() && known.epoch().equals(attachment.epoch()));
     }
 
-    boolean isOver(int attachment) {
+    boolean hasEnded(int attachment) {
         return children.values().stream()
                 .noneMatch(known -> known.attachment().no() == attachment && known.state() != State.DETACHED);
     }
@@ -302,16 +302,16 @@ final class LayoutTable {
                 && change(
                         child,
                         stored -> new Stored(
-                                Attached.paused(stored.attachment(), false), State.DETACHED, stored.needsRebuild()));
+                                AttachmentCopies.paused(stored.attachment(), false), State.DETACHED, stored.needsRebuild()));
     }
 
     boolean pause(String child, boolean paused) {
-        return attached(child) && change(child, stored -> with(stored, Attached.paused(stored.attachment(), paused)));
+        return attached(child) && change(child, stored -> with(stored, AttachmentCopies.paused(stored.attachment(), paused)));
     }
 
     boolean delay(String child, Duration delay) {
         boolean changed =
-                attached(child) && change(child, stored -> with(stored, Attached.delayed(stored.attachment(), delay)));
+                attached(child) && change(child, stored -> with(stored, AttachmentCopies.delayed(stored.attachment(), delay)));
         if (changed) {
             checkRetention(child(child).orElseThrow().attachment());
         }
@@ -319,13 +319,13 @@ final class LayoutTable {
     }
 
     /** Marks a child, and all children downstream of it, as needing a rebuild. */
-    void lost(Attachment attachment) {
+    void markLoss(Attachment attachment) {
         for (Attachment known : layout().attachments()) {
             if (known.no() == attachment.no()) {
                 rebuilt(known, true);
-                journal.put(missed, known.no(), true);
+                undoLog.put(missed, known.no(), true);
             } else if (attachment.target().equals(OptionalInt.of(known.stream()))) {
-                lost(known);
+                markLoss(known);
             }
         }
     }
@@ -352,26 +352,26 @@ final class LayoutTable {
         if (!isRestored() && !certain) {
             return false;
         }
-        journal.put(timelines, incarnation() + 1, timeline);
-        layout().attachments().forEach(attachment -> change(attachment.child(), LayoutTable::doubted));
+        undoLog.put(timelines, incarnation() + 1, timeline);
+        layout().attachments().forEach(attachment -> change(attachment.child(), LayoutTable::markExternalStores));
         return true;
     }
 
     /** Marks children with external stores for rebuild. Stores inside the database were restored with it. */
-    private static Stored doubted(Stored stored) {
-        boolean foreign = !INSIDE.contains(stored.attachment().kind());
-        return new Stored(stored.attachment(), stored.state(), stored.needsRebuild() || foreign);
+    private static Stored markExternalStores(Stored stored) {
+        boolean external = !INSIDE.contains(stored.attachment().kind());
+        return new Stored(stored.attachment(), stored.state(), stored.needsRebuild() || external);
     }
 
     void remove(Stream stream) {
         List.copyOf(children.values()).stream()
                 .map(Stored::attachment)
-                .filter(attachment -> hangsOn(attachment, stream))
-                .forEach(attachment -> journal.remove(children, attachment.child()));
-        journal.remove(streams, stream.name());
+                .filter(attachment -> readsFrom(attachment, stream))
+                .forEach(attachment -> undoLog.remove(children, attachment.child()));
+        undoLog.remove(streams, stream.name());
     }
 
-    private static boolean hangsOn(Attachment attachment, Stream stream) {
+    private static boolean readsFrom(Attachment attachment, Stream stream) {
         return attachment.stream() == stream.no() || attachment.target().equals(OptionalInt.of(stream.no()));
     }
 
@@ -385,7 +385,7 @@ final class LayoutTable {
             return false;
         }
         Stored after = change.apply(before);
-        journal.put(children, child, after);
+        undoLog.put(children, child, after);
         return !after.equals(before);
     }
 

@@ -23,32 +23,32 @@ final class LeaseTable {
     private final Map<Long, Node> nodes = new TreeMap<>();
     private final Map<String, Held> leases = new TreeMap<>();
     /** The tokens of revoked leases whose previous owners may still be running. */
-    private final Map<String, Long> ended = new TreeMap<>();
+    private final Map<String, Long> revoked = new TreeMap<>();
 
-    private final Journal journal;
+    private final UndoLog undoLog;
     private final Sequence numbers;
 
-    LeaseTable(Journal journal) {
-        this.journal = journal;
-        this.numbers = journal.sequence(1, Journal.AHEAD);
+    LeaseTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
+        this.numbers = undoLog.sequence(1, UndoLog.AHEAD);
     }
 
     long join(String name, Duration leaseLength, Set<String> children) {
         long no = numbers.next();
-        journal.put(nodes, no, new Node(no, name, 0, leaseLength.truncatedTo(ChronoUnit.MILLIS), children));
+        undoLog.put(nodes, no, new Node(no, name, 0, leaseLength.truncatedTo(ChronoUnit.MILLIS), children));
         return no;
     }
 
-    boolean beat(long no) {
+    boolean heartbeat(long no) {
         return change(no, node -> new Node(no, node.name(), node.heartbeat() + 1, node.leaseLength(), node.children()));
     }
 
     /** Removes a node and frees its leases. */
     void remove(long no) {
-        journal.remove(nodes, no);
+        undoLog.remove(nodes, no);
         leases().stream()
                 .filter(held -> held.node().equals(OptionalLong.of(no)))
-                .forEach(held -> journal.put(
+                .forEach(held -> undoLog.put(
                         leases, held.resource(), new Held(held.resource(), OptionalLong.empty(), held.token())));
     }
 
@@ -57,7 +57,7 @@ final class LeaseTable {
         if (known == null) {
             return false;
         }
-        journal.put(nodes, no, change.apply(known));
+        undoLog.put(nodes, no, change.apply(known));
         return true;
     }
 
@@ -70,7 +70,7 @@ final class LeaseTable {
     }
 
     /** Returns the revoked resources whose previous owners may still be running. */
-    Set<String> ended() {
+    Set<String> revoked() {
         return leases.values().stream()
                 .filter(held -> held.node().isPresent() && !isOwned(held.resource()))
                 .map(Held::resource)
@@ -81,15 +81,15 @@ final class LeaseTable {
         if (token(resource) != seen) {
             return Optional.empty();
         }
-        journal.put(leases, resource, new Held(resource, OptionalLong.of(node), seen + 1));
-        journal.remove(ended, resource); // tokens restart after a sweep
+        undoLog.put(leases, resource, new Held(resource, OptionalLong.of(node), seen + 1));
+        undoLog.remove(revoked, resource); // tokens restart after a sweep
         return Optional.of(new Lease(resource, node, seen + 1));
     }
 
     boolean release(Lease lease) {
         boolean owned = isOwned(lease);
         if (owned) {
-            journal.put(leases, lease.resource(), new Held(lease.resource(), OptionalLong.empty(), lease.token()));
+            undoLog.put(leases, lease.resource(), new Held(lease.resource(), OptionalLong.empty(), lease.token()));
         }
         return owned;
     }
@@ -98,31 +98,31 @@ final class LeaseTable {
      * Revokes a lease by incrementing its token, even if it was never taken. Keeps the previous owner on record,
      * because it may still be running.
      */
-    void raise(String resource) {
+    void revoke(String resource) {
         Held known = leases.get(resource);
         long token = token(resource) + 1;
-        journal.put(leases, resource, new Held(resource, known == null ? OptionalLong.empty() : known.node(), token));
-        journal.put(ended, resource, token);
+        undoLog.put(leases, resource, new Held(resource, known == null ? OptionalLong.empty() : known.node(), token));
+        undoLog.put(revoked, resource, token);
     }
 
     /** Revokes a lease so that another node can take it immediately. */
     void free(String resource) {
-        journal.put(leases, resource, new Held(resource, OptionalLong.empty(), token(resource) + 1));
+        undoLog.put(leases, resource, new Held(resource, OptionalLong.empty(), token(resource) + 1));
     }
 
-    void raiseAll() {
-        List.copyOf(leases.keySet()).forEach(this::raise);
+    void revokeAll() {
+        List.copyOf(leases.keySet()).forEach(this::revoke);
     }
 
     void knows(long no, Set<String> children) {
         change(no, node -> new Node(no, node.name(), node.heartbeat(), node.leaseLength(), children));
     }
 
-    long sweep(Predicate<String> gone) {
+    long sweep(Predicate<String> removed) {
         List<Held> free = leases.values().stream()
-                .filter(held -> held.node().isEmpty() && gone.test(held.resource()))
+                .filter(held -> held.node().isEmpty() && removed.test(held.resource()))
                 .toList();
-        free.forEach(held -> journal.remove(leases, held.resource()));
+        free.forEach(held -> undoLog.remove(leases, held.resource()));
         return free.size();
     }
 
@@ -135,7 +135,7 @@ final class LeaseTable {
 
     boolean isOwned(String resource) {
         Held held = leases.get(resource);
-        return held != null && held.node().isPresent() && ended.getOrDefault(resource, 0L) != held.token();
+        return held != null && held.node().isPresent() && revoked.getOrDefault(resource, 0L) != held.token();
     }
 
     boolean isOwned(Lease lease) {

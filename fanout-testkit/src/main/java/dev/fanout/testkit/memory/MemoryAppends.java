@@ -14,19 +14,19 @@ import java.util.Optional;
 final class MemoryAppends implements Appends<MemoryTransaction> {
 
     private final MemoryDatabase database;
-    private final Link link;
-    private final Opened opened;
+    private final NodeConnection nodeConnection;
+    private final StoreConfig storeConfig;
 
-    MemoryAppends(MemoryDatabase database, Link link, Opened opened) {
+    MemoryAppends(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
         this.database = database;
-        this.link = link;
-        this.opened = opened;
+        this.nodeConnection = nodeConnection;
+        this.storeConfig = storeConfig;
     }
 
     @Override
     public List<Result> append(MemoryTransaction tx, List<EntityAppend> batch) {
         Objects.requireNonNull(tx, "tx");
-        return link.read(() -> {
+        return nodeConnection.read(() -> {
             tx.requireLive();
             AppendPlan plan = new AppendPlan(tx, database.clock.instant());
             List<Result> results = new ArrayList<>(batch.size());
@@ -44,29 +44,29 @@ final class MemoryAppends implements Appends<MemoryTransaction> {
                 batch.get(i).events().stream()
                         .flatMap(event -> event.routes().stream())
                         .map(Route::lane)
-                        .filter(this::asleep)
+                        .filter(this::needsWake)
                         .forEach(tx.notifications::add);
             }
         }
     }
 
-    private boolean asleep(int lane) {
-        return database.wakes.asleep(lane, opened.settings().wakeMode());
+    private boolean needsWake(int lane) {
+        return database.wakes.needsWake(lane, storeConfig.settings().wakeMode());
     }
 
     @Override
     public Optional<Entity> find(MemoryTransaction tx, EntityRef entity) {
-        return link.read(() -> {
+        return nodeConnection.read(() -> {
             tx.requireLive();
             return Optional.ofNullable(tx.entities.rows.get(entity))
                     .or(() -> database.entities.row(entity))
-                    .map(row -> row.entity(entity, opened.codec()));
+                    .map(entityRow -> entityRow.entity(entity, storeConfig.codec()));
         });
     }
 
     @Override
     public Optional<Layout> layout(MemoryTransaction tx) {
-        return link.read(() -> {
+        return nodeConnection.read(() -> {
             tx.requireLive();
             return database.layout.read();
         });
@@ -74,9 +74,9 @@ final class MemoryAppends implements Appends<MemoryTransaction> {
 
     @Override
     public <R> R inTransaction(Work<MemoryTransaction, R> work) throws Exception {
-        try (MemoryTransaction tx = link.read(database::begin)) {
+        try (MemoryTransaction tx = nodeConnection.read(database::begin)) {
             R result = work.in(tx);
-            return link.read(() -> {
+            return nodeConnection.read(() -> {
                 tx.commit();
                 return result;
             });

@@ -25,23 +25,23 @@ import java.util.stream.IntStream;
 final class MemoryAttachments implements Attachments {
 
     private final MemoryDatabase database;
-    private final Link link;
+    private final NodeConnection nodeConnection;
     private final MemoryHistory history;
 
-    MemoryAttachments(MemoryDatabase database, Link link, MemoryHistory history) {
+    MemoryAttachments(MemoryDatabase database, NodeConnection nodeConnection, MemoryHistory history) {
         this.database = database;
-        this.link = link;
+        this.nodeConnection = nodeConnection;
         this.history = history;
     }
 
     @Override
     public List<Stored> all() {
-        return link.read(() -> database.layout.children());
+        return nodeConnection.read(() -> database.layout.children());
     }
 
     @Override
     public List<Holding> holdings(Attachment attachment, long after, int limit) {
-        return link.read(() -> database.cursors.gates(attachment, after).entrySet().stream()
+        return nodeConnection.read(() -> database.cursors.gates(attachment, after).entrySet().stream()
                 .limit(limit)
                 .map(gate -> holding(gate.getKey(), gate.getValue()))
                 .toList());
@@ -56,11 +56,11 @@ final class MemoryAttachments implements Attachments {
 
     @Override
     public boolean attach(Declaration.Child child) {
-        return link.write(() -> {
+        return nodeConnection.write(() -> {
             boolean wasDetached = database.layout.child(child.name()).isPresent();
             Optional<Attachment> attachment = database.layout.attach(child);
             attachment.ifPresent(added -> begin(added, child.fromBeginning()));
-            attachment.filter(added -> wasDetached).ifPresent(this::raiseTokens);
+            attachment.filter(added -> wasDetached).ifPresent(this::revokeLeases);
             attachment.ifPresent(added -> database.wakes.changed());
             return attachment.isPresent();
         });
@@ -83,21 +83,21 @@ final class MemoryAttachments implements Attachments {
                 .toList();
     }
 
-    private void raiseTokens(Attachment attachment) {
+    private void revokeLeases(Attachment attachment) {
         for (StreamPartition at : partitions(attachment.stream())) {
-            database.leases.raise("child/" + attachment.child() + "/" + at.partition());
+            database.leases.revoke("child/" + attachment.child() + "/" + at.partition());
         }
         database.wakes.changed();
     }
 
     @Override
     public boolean detach(String child) {
-        return link.write(() -> {
+        return nodeConnection.write(() -> {
             boolean detached = database.layout.detach(child);
             if (detached) {
-                history.callOff(child);
-                Upstream.below(child, database.layout.children()).forEach(history::callOff);
-                raiseTokens(database.layout.child(child).orElseThrow().attachment());
+                history.cancelRebuild(child);
+                Upstream.below(child, database.layout.children()).forEach(history::cancelRebuild);
+                revokeLeases(database.layout.child(child).orElseThrow().attachment());
             }
             return detached;
         });
@@ -105,7 +105,7 @@ final class MemoryAttachments implements Attachments {
 
     @Override
     public boolean pause(String child, boolean paused) {
-        return link.write(() -> {
+        return nodeConnection.write(() -> {
             boolean changed = database.layout.pause(child, paused);
             if (changed) {
                 database.wakes.changed();
@@ -116,10 +116,10 @@ final class MemoryAttachments implements Attachments {
 
     @Override
     public boolean delay(String child, Duration delay) {
-        return link.write(() -> {
+        return nodeConnection.write(() -> {
             boolean changed = database.layout.delay(child, delay);
             if (changed) {
-                raiseTokens(database.layout.child(child).orElseThrow().attachment());
+                revokeLeases(database.layout.child(child).orElseThrow().attachment());
             }
             return changed;
         });
@@ -127,11 +127,11 @@ final class MemoryAttachments implements Attachments {
 
     @Override
     public boolean restored(String cause, boolean certain) {
-        return link.write(() -> {
+        return nodeConnection.write(() -> {
             boolean begun = database.layout.beginIncarnation(certain || !ahead().isEmpty());
             if (begun) {
-                database.leases.raiseAll();
-                ahead().forEach(database.cursors::pullBack);
+                database.leases.revokeAll();
+                ahead().forEach(database.cursors::rewind);
                 database.wakes.changed();
             }
             return begun;
@@ -139,13 +139,13 @@ final class MemoryAttachments implements Attachments {
     }
 
     /** Returns the cursors that are beyond the head of their log, each with that head. */
-    private Map<CursorTable.Place, Long> ahead() {
-        Map<CursorTable.Place, Long> found = new HashMap<>();
+    private Map<CursorTable.CursorKey, Long> ahead() {
+        Map<CursorTable.CursorKey, Long> found = new HashMap<>();
         for (Attachment child : database.layout.layout().attachments()) {
             for (StreamPartition at : partitions(child.stream())) {
                 long end = database.log.head(at);
                 if (database.cursors.cursor(child, at.partition()).position() > end) {
-                    found.put(new CursorTable.Place(child.no(), at.partition()), end);
+                    found.put(new CursorTable.CursorKey(child.no(), at.partition()), end);
                 }
             }
         }
@@ -154,7 +154,7 @@ final class MemoryAttachments implements Attachments {
 
     @Override
     public Deletion delete(String stream, int limit) {
-        return link.write(() -> database.layout.stream(stream)
+        return nodeConnection.write(() -> database.layout.stream(stream)
                 .map(known -> delete(known, limit))
                 .orElseGet(Deletion.Unknown::new));
     }
@@ -179,7 +179,7 @@ final class MemoryAttachments implements Attachments {
             return new Deletion.Going(0);
         }
         long records = database.log.remove(stream.no(), limit);
-        long removed = records > 0 ? records : removeLines(stream, limit);
+        long removed = records > 0 ? records : removeInstanceQueues(stream, limit);
         if (removed > 0) {
             return new Deletion.Going(removed);
         }
@@ -189,37 +189,37 @@ final class MemoryAttachments implements Attachments {
     }
 
     /** Deletes the instance queues of a stream whose children are already detached. */
-    private long removeLines(Layout.Stream stream, int limit) {
+    private long removeInstanceQueues(Layout.Stream stream, int limit) {
         Set<String> queues = database.layout.children().stream()
                 .map(Stored::attachment)
                 .filter(child -> child.stream() == stream.no())
                 .map(Attachment::child)
                 .collect(Collectors.toSet());
-        Set<Long> lines = database.queues
+        Set<Long> instanceNos = database.queues
                 .instances()
-                .filter(row -> queues.contains(row.queue()))
-                .map(QueueTable.Row::no)
+                .filter(instanceRow -> queues.contains(instanceRow.queue()))
+                .map(QueueTable.InstanceRow::no)
                 .collect(Collectors.toCollection(TreeSet::new));
-        long held = database.claims.remove(lines, limit);
-        return held > 0 ? held : database.queues.remove(lines, limit);
+        long held = database.claims.remove(instanceNos, limit);
+        return held > 0 ? held : database.queues.remove(instanceNos, limit);
     }
 
     @Override
     public Swept sweep(int limit) {
-        return link.writeBehind(() -> {
+        return nodeConnection.writeAsync(() -> {
             Layout layout = database.layout.layout();
             long rows = database.predecessors.sweep();
-            IntPredicate over = no -> database.layout.isOver(no) && !database.predecessors.isNeeded(no);
-            rows += database.cursors.sweep(over) + database.parked.sweep(over);
-            database.progress.sweep(over);
-            rows += database.queues.sweep(over) + database.claims.sweep();
-            rows += database.leases.sweep(resource -> isNobodys(resource, layout));
+            IntPredicate ended = no -> database.layout.hasEnded(no) && !database.predecessors.isNeeded(no);
+            rows += database.cursors.sweep(ended) + database.parked.sweep(ended);
+            database.progress.sweep(ended);
+            rows += database.queues.sweep(ended) + database.claims.sweep();
+            rows += database.leases.sweep(resource -> isOrphaned(resource, layout));
             long records = database.log.removeStreams(no -> layout.stream(no).isEmpty(), limit);
             return new Swept(rows, records);
         });
     }
 
-    private static boolean isNobodys(String resource, Layout layout) {
+    private static boolean isOrphaned(String resource, Layout layout) {
         if (!resource.startsWith("child/")) {
             return false;
         }

@@ -14,16 +14,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Implements {@link Blocks} in memory. */
-record MemoryBlocks(MemoryDatabase database, Link link, Opened opened) implements Blocks {
+record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) implements Blocks {
 
     @Override
     public List<Block> of(String queue, int partition) {
-        return link.read(() -> {
+        return nodeConnection.read(() -> {
             Set<Long> instances =
-                    database.queues.instances(queue).map(QueueTable.Row::no).collect(Collectors.toSet());
+                    database.queues.instances(queue).map(QueueTable.InstanceRow::no).collect(Collectors.toSet());
             return table().rows()
                     .filter(row -> row.partition() == partition)
-                    .map(BlockTable.Row::block)
+                    .map(BlockTable.BlockRow::block)
                     .filter(block -> instances.contains(block.instance()))
                     .toList();
         });
@@ -31,29 +31,29 @@ record MemoryBlocks(MemoryDatabase database, Link link, Opened opened) implement
 
     @Override
     public List<LogRecord> undecided(long instance, long entityNo, long after, int limit, long bytes) {
-        return link.read(() -> table().find(instance, entityNo).stream()
+        return nodeConnection.read(() -> table().find(instance, entityNo).stream()
                 .flatMap(row -> LogTable.upTo(row.events().tailMap(after, false).values(), limit, bytes).stream())
-                .map(row -> row.record(opened.codec()))
+                .map(row -> row.record(storeConfig.codec()))
                 .toList());
     }
 
     @Override
     public List<ParkedEntity> parked(String queue, String tenant, String id, int limit) {
-        return link.read(() -> parked(queue, tenant, id)
-                .sorted(Comparator.comparing(BlockTable.Row::triedAt))
+        return nodeConnection.read(() -> parked(queue, tenant, id)
+                .sorted(Comparator.comparing(BlockTable.BlockRow::triedAt))
                 .limit(limit)
                 .filter(row -> !row.events().isEmpty())
                 .map(MemoryBlocks::listed)
                 .toList());
     }
 
-    private Stream<BlockTable.Row> parked(String queue, String tenant, String id) {
+    private Stream<BlockTable.BlockRow> parked(String queue, String tenant, String id) {
         return database.queues.find(queue, tenant, id).stream()
                 .flatMap(one -> table().rows(one.no()))
                 .filter(row -> row.block().parked());
     }
 
-    private static ParkedEntity listed(BlockTable.Row row) {
+    private static ParkedEntity listed(BlockTable.BlockRow row) {
         EventRow first = row.events().firstEntry().getValue().event();
         return new ParkedEntity(
                 first.entity(),
@@ -67,15 +67,15 @@ record MemoryBlocks(MemoryDatabase database, Link link, Opened opened) implement
     }
 
     @Override
-    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish wish) {
-        return link.write(() -> {
-            List<BlockTable.Row> meant = parked(queue, tenant, id)
+    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish action) {
+        return nodeConnection.write(() -> {
+            List<BlockTable.BlockRow> selected = parked(queue, tenant, id)
                     .filter(row -> entity.isEmpty()
                             || entity.equals(database.entities.name(row.block().entityNo())))
                     .toList();
-            meant.forEach(
-                    row -> database.queues.unparked(row.block().instance(), table().unpark(row, wish == Wish.DISCARD)));
-            return (long) meant.size();
+            selected.forEach(
+                    row -> database.queues.unparked(row.block().instance(), table().unpark(row, action == Wish.DISCARD)));
+            return (long) selected.size();
         });
     }
 

@@ -4,8 +4,8 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Queue.Depth;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.LogRecord;
-import dev.fanout.testkit.memory.QueueTable.Row;
-import dev.fanout.testkit.memory.QueueTable.Waiting;
+import dev.fanout.testkit.memory.QueueTable.InstanceRow;
+import dev.fanout.testkit.memory.QueueTable.QueuedItem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,56 +19,56 @@ import java.util.function.Predicate;
 final class MemoryClaims implements Claims {
 
     private final MemoryDatabase database;
-    private final Link link;
-    private final Opened opened;
+    private final NodeConnection nodeConnection;
+    private final StoreConfig storeConfig;
     private volatile long generation;
 
-    MemoryClaims(MemoryDatabase database, Link link, Opened opened) {
+    MemoryClaims(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
         this.database = database;
-        this.link = link;
-        this.opened = opened;
+        this.nodeConnection = nodeConnection;
+        this.storeConfig = storeConfig;
     }
 
     @Override
     public Optional<Line> line(String queue, String tenant, String id) {
-        return link.read(() -> database.queues.find(queue, tenant, id).map(MemoryClaims::line));
+        return nodeConnection.read(() -> database.queues.find(queue, tenant, id).map(MemoryClaims::line));
     }
 
-    private static Line line(Row row) {
+    private static Line line(InstanceRow row) {
         return new Line(row.no(), row.spec().tenant(), row.spec().id());
     }
 
     @Override
     public List<Line> lines(String queue, long after, int limit) {
         Instant now = database.clock.instant();
-        return link.read(() -> database.queues
+        return nodeConnection.read(() -> database.queues
                 .instances(queue)
                 .filter(row -> !row.removed() && row.no() > after)
                 .filter(row -> database.claims.hasDue(row.no(), now)
                         || !database.queues.items(row.no()).isEmpty())
-                .sorted(Comparator.comparingLong(Row::no))
+                .sorted(Comparator.comparingLong(InstanceRow::no))
                 .limit(limit)
                 .map(MemoryClaims::line)
                 .toList());
     }
 
     @Override
-    public List<Claim> claimPlain(List<Long> lines, int most, Duration lease) {
-        return claim(lines, most, lease, 1, database.claims::isPlain);
+    public List<Claim> claimPlain(List<Long> instanceNos, int maxItems, Duration lease) {
+        return claim(instanceNos, maxItems, lease, 1, database.claims::isBulkClaimable);
     }
 
     @Override
-    public List<Claim> claim(List<Long> lines, int most, Duration lease, int attempts) {
-        return claim(lines, most, lease, attempts, line -> true);
+    public List<Claim> claim(List<Long> instanceNos, int maxItems, Duration lease, int attempts) {
+        return claim(instanceNos, maxItems, lease, attempts, instanceNo -> true);
     }
 
-    private List<Claim> claim(List<Long> lines, int most, Duration lease, int attempts, Predicate<Long> fitting) {
-        return link.writeBehind(() -> {
+    private List<Claim> claim(List<Long> instanceNos, int maxItems, Duration lease, int attempts, Predicate<Long> fitting) {
+        return nodeConnection.writeAsync(() -> {
             List<Claim> claims = new ArrayList<>();
             Instant now = database.clock.instant();
-            for (long line : lines) {
-                if (claims.size() < most && fitting.test(line)) {
-                    claims.addAll(database.claims.claim(line, most - claims.size(), lease, attempts, now));
+            for (long instanceNo : instanceNos) {
+                if (claims.size() < maxItems && fitting.test(instanceNo)) {
+                    claims.addAll(database.claims.claim(instanceNo, maxItems - claims.size(), lease, attempts, now));
                 }
             }
             return stamped(claims);
@@ -77,12 +77,12 @@ final class MemoryClaims implements Claims {
 
     @Override
     public List<LogRecord> events(List<Claim> claims) {
-        return link.read(() -> claims.stream()
+        return nodeConnection.read(() -> claims.stream()
                 .flatMap(claim -> database.entities.event(claim.entityNo(), claim.version()).stream()
-                        .map(event -> new LogTable.Row(
+                        .map(event -> new LogTable.LogRow(
                                 0, Instant.EPOCH, event, database.queues.tenantSequence(claim, database.log))))
                 .distinct()
-                .map(row -> inCurrentIncarnation(row.record(opened.codec())))
+                .map(row -> inCurrentIncarnation(row.record(storeConfig.codec())))
                 .toList());
     }
 
@@ -108,7 +108,7 @@ final class MemoryClaims implements Claims {
 
     @Override
     public List<Claim> acknowledge(List<Claim> claims) {
-        return link.write(() -> {
+        return nodeConnection.write(() -> {
             Instant now = database.clock.instant();
             return claims.stream()
                     .filter(claim -> !database.claims.acknowledge(claim, now))
@@ -117,44 +117,44 @@ final class MemoryClaims implements Claims {
     }
 
     @Override
-    public List<Claim> hold(List<Claim> claims, Holding how) {
-        return link.write(() -> {
+    public List<Claim> hold(List<Claim> claims, Holding update) {
+        return nodeConnection.write(() -> {
             Instant now = database.clock.instant();
             return claims.stream()
-                    .filter(claim -> !database.claims.hold(claim, how, now))
+                    .filter(claim -> !database.claims.hold(claim, update, now))
                     .toList();
         });
     }
 
     @Override
-    public List<Dead> dead(Collection<Long> lines, int limit) {
-        return link.read(() -> stamped(lines).stream()
+    public List<Dead> dead(Collection<Long> instanceNos, int limit) {
+        return nodeConnection.read(() -> stamped(instanceNos).stream()
                 .sorted()
-                .flatMap(line -> database.claims.dead(line).stream().limit(limit))
-                .map(one -> new Dead(claim(one), one.cause(), one.since()))
+                .flatMap(instanceNo -> database.claims.dead(instanceNo).stream().limit(limit))
+                .map(entry -> new Dead(claim(entry), entry.cause(), entry.since()))
                 .toList());
     }
 
-    private static Claim claim(ClaimTable.Held one) {
-        Waiting item = one.item();
-        return new Claim(item.instance(), item.no(), one.attempts(), item.entityNo(), item.version(), 0);
+    private static Claim claim(ClaimTable.UnsettledItem entry) {
+        QueuedItem item = entry.item();
+        return new Claim(item.instance(), item.no(), entry.attempts(), item.entityNo(), item.version(), 0);
     }
 
     @Override
-    public long requeue(long line, Optional<List<Long>> items) {
-        return link.write(() -> {
-            List<ClaimTable.Held> meant = database.claims.dead(line).stream()
-                    .filter(one ->
-                            items.isEmpty() || items.get().contains(one.item().no()))
+    public long requeue(long instanceNo, Optional<List<Long>> items) {
+        return nodeConnection.write(() -> {
+            List<ClaimTable.UnsettledItem> selected = database.claims.dead(instanceNo).stream()
+                    .filter(entry ->
+                            items.isEmpty() || items.get().contains(entry.item().no()))
                     .toList();
-            meant.forEach(one -> database.claims.revive(one, database.clock.instant()));
-            return (long) meant.size();
+            selected.forEach(entry -> database.claims.requeueDead(entry, database.clock.instant()));
+            return (long) selected.size();
         });
     }
 
     @Override
     public List<Depth> depths(String queue, String tenant, Optional<String> id, int limit) {
-        return link.read(() -> database.queues
+        return nodeConnection.read(() -> database.queues
                 .instances(queue)
                 .filter(row -> !row.removed() && row.spec().tenant().equals(tenant))
                 .filter(row -> id.isEmpty() || id.get().equals(row.spec().id()))
@@ -164,10 +164,10 @@ final class MemoryClaims implements Claims {
                 .toList());
     }
 
-    private Depth depth(Row row) {
-        List<Waiting> items = database.claims.unsettled(row.no());
+    private Depth depth(InstanceRow row) {
+        List<QueuedItem> items = database.claims.unsettled(row.no());
         Duration age = items.stream()
-                .map(Waiting::since)
+                .map(QueuedItem::since)
                 .min(Comparator.naturalOrder())
                 .map(since -> Duration.between(since, database.clock.instant()))
                 .orElse(Duration.ZERO);

@@ -22,23 +22,23 @@ import java.util.Map;
 final class MemoryCursors implements Cursors<MemoryTransaction> {
 
     private final MemoryDatabase database;
-    private final Link link;
-    private final Opened opened;
+    private final NodeConnection nodeConnection;
+    private final StoreConfig storeConfig;
 
-    MemoryCursors(MemoryDatabase database, Link link, Opened opened) {
+    MemoryCursors(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
         this.database = database;
-        this.link = link;
-        this.opened = opened;
+        this.nodeConnection = nodeConnection;
+        this.storeConfig = storeConfig;
     }
 
     @Override
     public Cursor cursor(Layout.Attachment attachment, int partition) {
-        return link.read(() -> database.cursors.cursor(attachment, partition));
+        return nodeConnection.read(() -> database.cursors.cursor(attachment, partition));
     }
 
     @Override
     public Map<Long, Gate> gates(Layout.Attachment attachment, Collection<Long> entities) {
-        return link.read(() -> {
+        return nodeConnection.read(() -> {
             Map<Long, Gate> found = new HashMap<>();
             for (long entity : entities) {
                 Gate gate = gate(attachment, entity);
@@ -52,14 +52,14 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
 
     @Override
     public Earlier earlier(Layout.Attachment attachment, int partition, Collection<Long> entities) {
-        return link.read(() -> database.predecessors.earlier(attachment, partition, entities));
+        return nodeConnection.read(() -> database.predecessors.earlier(attachment, partition, entities));
     }
 
     @Override
     public void delivered(Layout.Attachment attachment, Map<Long, Long> versions) {
-        link.write(() -> {
+        nodeConnection.write(() -> {
             if (database.predecessors.isNeeded(attachment.no())) {
-                database.cursors.note(attachment, versions);
+                database.cursors.recordApplied(attachment, versions);
             }
             return true;
         });
@@ -72,7 +72,7 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
 
     @Override
     public void advance(Advance advance) {
-        link.writeBehind(() -> {
+        nodeConnection.writeAsync(() -> {
             write(advance);
             return true;
         });
@@ -85,11 +85,11 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
         }
         requireDelivered(advance);
         database.cursors.check(advance.attachment().no(), advance.partition(), advance.from());
-        List<OutboxTable.Row> forwarded = forwarded(advance);
+        List<OutboxTable.OutboxRow> forwarded = forwarded(advance);
         database.cursors.advance(advance);
         database.progress.advanced(advance, database.clock.instant());
         if (advance.to().counts().lost() > advance.from().counts().lost()) {
-            database.layout.lost(advance.attachment());
+            database.layout.markLoss(advance.attachment());
         }
         database.parked.advance(advance, database.clock.instant(), database.entities, database.log);
         database.queues.advance(advance, database.clock.instant(), database.entities, database.log);
@@ -97,30 +97,30 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
     }
 
     /** Allocates outbox ids for forwarded events in position order, in a transaction that commits immediately. */
-    private List<OutboxTable.Row> forwarded(Advance advance) {
+    private List<OutboxTable.OutboxRow> forwarded(Advance advance) {
         List<Forward> inOrder = advance.forwarded().stream()
                 .sorted(Comparator.comparingLong(Forward::position))
                 .toList();
-        List<OutboxTable.Row> rows = new ArrayList<>();
+        List<OutboxTable.OutboxRow> rows = new ArrayList<>();
         for (Forward forward : inOrder) {
-            LogTable.Row record = database.log
+            LogTable.LogRow record = database.log
                     .at(advance.attachment().stream(), advance.partition(), forward.position())
                     .or(() -> database.parked.event(advance.attachment(), forward.entityNo(), forward.version()))
                     .orElseThrow(() -> new ForgottenException(
                             "child " + advance.attachment().child()
-                                    + " was to pass on position " + forward.position()
+                                    + " was to forward position " + forward.position()
                                     + ", which the log no longer holds; nothing was written"));
-            rows.add(database.outbox.draw(record.event(), forward.route()));
+            rows.add(database.outbox.allocateIds(record.event(), forward.route()));
         }
         return rows;
     }
 
-    private void publish(List<OutboxTable.Row> rows) {
+    private void publish(List<OutboxTable.OutboxRow> rows) {
         rows.forEach(database.outbox::commit);
         rows.stream()
-                .map(OutboxTable.Row::lane)
+                .map(OutboxTable.OutboxRow::lane)
                 .distinct()
-                .filter(lane -> database.wakes.asleep(lane, opened.settings().wakeMode()))
+                .filter(lane -> database.wakes.needsWake(lane, storeConfig.settings().wakeMode()))
                 .forEach(database.wakes::appended);
     }
 
@@ -140,13 +140,13 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
      */
     @Override
     public boolean advance(String child, Delivery<MemoryTransaction> delivery) throws Exception {
-        try (MemoryTransaction tx = link.read(database::begin)) {
-            Advance step = delivery.in(tx);
-            if (step == null) {
+        try (MemoryTransaction tx = nodeConnection.read(database::begin)) {
+            Advance checkpoint = delivery.in(tx);
+            if (checkpoint == null) {
                 return false;
             }
-            return link.read(() -> {
-                tx.commit(false, () -> write(step));
+            return nodeConnection.read(() -> {
+                tx.commit(false, () -> write(checkpoint));
                 return true;
             });
         }
@@ -154,10 +154,10 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
 
     @Override
     public Gate gate(Layout.Attachment attachment, EntityRef entity) {
-        return link.read(() -> database.entities
+        return nodeConnection.read(() -> database.entities
                 .row(entity)
-                .filter(row -> database.layout.attached(attachment))
-                .map(row -> gate(attachment, row.no()))
+                .filter(entityRow -> database.layout.attached(attachment))
+                .map(entityRow -> gate(attachment, entityRow.no()))
                 .orElse(Gate.OPEN));
     }
 }

@@ -33,28 +33,28 @@ import java.util.stream.Stream;
 public final class MemoryDatabase {
 
     final Clock clock;
-    final Journal journal = new Journal();
+    final UndoLog undoLog = new UndoLog();
     final Transactions transactions = new Transactions(this);
-    final EntityTable entities = new EntityTable(journal);
+    final EntityTable entities = new EntityTable(undoLog);
     final OutboxTable outbox;
-    final LogTable log = new LogTable(journal);
-    final LayoutTable layout = new LayoutTable(journal);
-    final CursorTable cursors = new CursorTable(journal);
-    final PredecessorTable predecessors = new PredecessorTable(journal, cursors, layout);
-    final ParkedTable parked = new ParkedTable(journal);
-    final ProgressTable progress = new ProgressTable(journal);
-    final QueueTable queues = new QueueTable(journal);
-    final ClaimTable claims = new ClaimTable(journal, queues);
-    final RebuildTable rebuilds = new RebuildTable(journal);
-    final LeaseTable leases = new LeaseTable(journal);
-    final HostTable rows = new HostTable(journal);
-    final Switchboard wakes = new Switchboard();
+    final LogTable log = new LogTable(undoLog);
+    final LayoutTable layout = new LayoutTable(undoLog);
+    final CursorTable cursors = new CursorTable(undoLog);
+    final PredecessorTable predecessors = new PredecessorTable(undoLog, cursors, layout);
+    final ParkedTable parked = new ParkedTable(undoLog);
+    final ProgressTable progress = new ProgressTable(undoLog);
+    final QueueTable queues = new QueueTable(undoLog);
+    final ClaimTable claims = new ClaimTable(undoLog, queues);
+    final RebuildTable rebuilds = new RebuildTable(undoLog);
+    final LeaseTable leases = new LeaseTable(undoLog);
+    final ApplicationTable rows = new ApplicationTable(undoLog);
+    final NotificationBus wakes = new NotificationBus();
     private Supplier<CommitFate> fates = () -> CommitFate.ANSWERED;
     private boolean down;
 
     private MemoryDatabase(Clock clock) {
         this.clock = clock;
-        this.outbox = new OutboxTable(journal, clock);
+        this.outbox = new OutboxTable(undoLog, clock);
     }
 
     /**
@@ -153,8 +153,8 @@ public final class MemoryDatabase {
     }
 
     /** Returns the old events that can be pruned, in insertion order, starting after {@code after}. */
-    List<EventRow> unneeded(Instant before, long after, int limit) {
-        long oldest = oldestOnItsWay();
+    List<EventRow> prunable(Instant before, long after, int limit) {
+        long oldest = oldestInTransit();
         Map<Long, Long> waiting = waiting();
         return entities.old(before)
                 .filter(event -> event.seq() > after && event.seq() < oldest)
@@ -164,7 +164,7 @@ public final class MemoryDatabase {
     }
 
     /** Returns the lowest {@code seq} in the outbox or any log. */
-    private long oldestOnItsWay() {
+    private long oldestInTransit() {
         return Stream.concat(outbox.events(), log.events())
                 .mapToLong(EventRow::seq)
                 .min()
@@ -196,7 +196,7 @@ public final class MemoryDatabase {
      *     delays it
      */
     public synchronized void notifications(Supplier<List<Duration>> arrivals) {
-        wakes.arrivals(arrivals);
+        wakes.deliveryDelays(arrivals);
     }
 
     /**
@@ -216,12 +216,12 @@ public final class MemoryDatabase {
      * @return the number of commits
      */
     public synchronized int unflushed() {
-        return journal.unflushed();
+        return undoLog.unflushed();
     }
 
     /** Makes all commits durable, as PostgreSQL does periodically. */
     public synchronized void flush() {
-        journal.flush();
+        undoLog.flush();
     }
 
     /**
@@ -233,7 +233,7 @@ public final class MemoryDatabase {
     public synchronized void crash(int lost) {
         down = true;
         transactions.crash();
-        journal.crash(lost);
+        undoLog.crash(lost);
         wakes.crash();
     }
 
@@ -257,26 +257,26 @@ public final class MemoryDatabase {
     <R> R commit(boolean flushed, Supplier<R> transaction) {
         try {
             R result = transaction.get();
-            if (journal.hasChanges() || wakes.hasPending()) {
+            if (undoLog.hasChanges() || wakes.hasPending()) {
                 commit(flushed, fates.get());
             }
             return result;
         } finally {
-            journal.rollback();
-            wakes.forget();
+            undoLog.rollback();
+            wakes.discardPending();
         }
     }
 
     private void commit(boolean flushed, CommitFate fate) {
         if (fate != CommitFate.ROLLED_BACK) {
-            journal.commit();
+            undoLog.commit();
             if (flushed) {
-                journal.flush();
+                undoLog.flush();
             }
             wakes.send();
         }
         if (fate != CommitFate.ANSWERED) {
-            throw new StoreUnavailableException("the connection was lost around a commit", null);
+            throw new StoreUnavailableException("the connection was lost during a commit", null);
         }
     }
 
@@ -294,8 +294,8 @@ public final class MemoryDatabase {
      */
     public synchronized void removeRecords(StreamPartition partition, long from, long to) {
         log.remove(partition, from, to);
-        journal.commit();
-        journal.flush();
+        undoLog.commit();
+        undoLog.flush();
     }
 
     /**
@@ -307,7 +307,7 @@ public final class MemoryDatabase {
      */
     public synchronized void ageRecords(StreamPartition partition, long to, Duration by) {
         log.age(partition, to, by);
-        journal.commit();
-        journal.flush();
+        undoLog.commit();
+        undoLog.flush();
     }
 }

@@ -15,8 +15,8 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Stream;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.StreamPartition;
-import dev.fanout.testkit.memory.LogTable.Row;
-import dev.fanout.testkit.memory.RebuildTable.Run;
+import dev.fanout.testkit.memory.LogTable.LogRow;
+import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -29,16 +29,16 @@ import java.util.stream.IntStream;
 final class MemoryDistances implements Distances {
 
     private final MemoryDatabase database;
-    private final Link link;
+    private final NodeConnection nodeConnection;
 
-    MemoryDistances(MemoryDatabase database, Link link) {
+    MemoryDistances(MemoryDatabase database, NodeConnection nodeConnection) {
         this.database = database;
-        this.link = link;
+        this.nodeConnection = nodeConnection;
     }
 
     @Override
     public Reading read() {
-        return link.read(() -> {
+        return nodeConnection.read(() -> {
             Instant now = database.clock.instant();
             return new Reading(
                     database.layout.layout().streams().stream()
@@ -62,9 +62,9 @@ final class MemoryDistances implements Distances {
     private Hosts hosts(Attachment child) {
         boolean generations =
                 child.generation() > 0 && !List.of("QUEUE", "STREAM").contains(child.kind());
-        String ability = generations ? child.declared() + "@" : child.declared();
+        String capability = generations ? child.declared() + "@" : child.declared();
         List<Node> nodes = database.leases.nodes().stream()
-                .filter(node -> node.children().contains(ability))
+                .filter(node -> node.children().contains(capability))
                 .toList();
         return new Hosts(
                 child.child(),
@@ -77,24 +77,24 @@ final class MemoryDistances implements Distances {
     }
 
     private Lane lane(int lane, Instant now) {
-        List<OutboxTable.Row> rows = database.outbox.rows(lane);
+        List<OutboxTable.OutboxRow> rows = database.outbox.rows(lane);
         return new Lane(
                 lane,
                 rows.size(),
                 rows.stream()
-                        .map(OutboxTable.Row::writtenAt)
+                        .map(OutboxTable.OutboxRow::writtenAt)
                         .min(Comparator.naturalOrder())
                         .map(written -> since(written, now))
                         .orElse(Duration.ZERO),
-                database.progress.looked(lane).map(look -> since(look, now)),
+                database.progress.polled(lane).map(look -> since(look, now)),
                 lastAppended(lane)
-                        .map(row -> since(row.event().occurredAt(), row.committedAt()))
+                        .map(logRow -> since(logRow.event().occurredAt(), logRow.committedAt()))
                         .orElse(Duration.ZERO),
                 Duration.ZERO);
     }
 
     /** Returns a lane's latest appended record. Ignores forwarded events, whose age does not measure relay lag. */
-    private Optional<Row> lastAppended(int lane) {
+    private Optional<LogRow> lastAppended(int lane) {
         Layout layout = database.layout.layout();
         return layout.streams().stream()
                 .filter(stream ->
@@ -102,7 +102,7 @@ final class MemoryDistances implements Distances {
                 .flatMap(stream -> IntStream.range(0, stream.partitions())
                         .mapToObj(partition -> new StreamPartition(stream.no(), partition)))
                 .flatMap(at -> database.log.at(at.stream(), at.partition(), database.log.head(at) - 1).stream())
-                .max(Comparator.comparing(Row::committedAt));
+                .max(Comparator.comparing(LogRow::committedAt));
     }
 
     private java.util.stream.Stream<Place> places(Stored child, Instant now) {
@@ -114,13 +114,13 @@ final class MemoryDistances implements Distances {
     private Place place(Stored child, String stream, int partition, Instant now) {
         Attachment attachment = child.attachment();
         StreamPartition at = new StreamPartition(attachment.stream(), partition);
-        CursorTable.Place place = new CursorTable.Place(attachment.no(), partition);
+        CursorTable.CursorKey cursorKey = new CursorTable.CursorKey(attachment.no(), partition);
         Cursor cursor = database.cursors.cursor(attachment, partition);
         Instant published = now.minus(attachment.delay());
-        Collection<Row> pending = database.log.from(at, cursor.position());
+        Collection<LogRow> pending = database.log.from(at, cursor.position());
         long head = Math.max(database.log.head(at), cursor.position());
-        Optional<Run> filling = database.rebuilds.filling(attachment, partition);
-        Duration rebuilding = filling.map(run -> since(run.began(), now)).orElse(Duration.ZERO);
+        Optional<RebuildRow> backfilling = database.rebuilds.backfilling(attachment, partition);
+        Duration rebuilding = backfilling.map(rebuildRow -> since(rebuildRow.began(), now)).orElse(Duration.ZERO);
         return new Place(
                 attachment.child(),
                 stream,
@@ -131,44 +131,44 @@ final class MemoryDistances implements Distances {
                 (attachment.delay().isZero() ? head : firstNotDue(pending, published, head)) - cursor.position(),
                 pending.stream()
                         .findFirst()
-                        .map(row -> since(row.committedAt(), published))
+                        .map(logRow -> since(logRow.committedAt(), published))
                         .filter(age -> age.compareTo(rebuilding) > 0)
                         .orElse(rebuilding),
                 database.log
                         .at(at.stream(), partition, cursor.position() - 1)
                         // a new generation starts after records that its predecessor processed
-                        .filter(row -> cursor.counts().sum() > 0)
-                        .flatMap(row -> database.progress
-                                .advanced(place)
-                                .map(advanced -> since(row.committedAt().plus(attachment.delay()), advanced)))
+                        .filter(logRow -> cursor.counts().sum() > 0)
+                        .flatMap(logRow -> database.progress
+                                .advanced(cursorKey)
+                                .map(advanced -> since(logRow.committedAt().plus(attachment.delay()), advanced)))
                         .orElse(Duration.ZERO),
-                database.progress.failure(place),
+                database.progress.failure(cursorKey),
                 drill(attachment),
-                ofHistory(attachment, at, filling));
+                ofHistory(attachment, at, backfilling));
     }
 
-    private OfHistory ofHistory(Attachment attachment, StreamPartition at, Optional<Run> filling) {
+    private OfHistory ofHistory(Attachment attachment, StreamPartition at, Optional<RebuildRow> backfilling) {
         long parked = database.parked.count(attachment, at.partition(), Aside.OF_HISTORY, Long.MAX_VALUE);
         return new OfHistory(
-                filling.map(run -> unfilled(run, at)).orElse(0L),
-                filling.map(run -> filled(run, at.partition()).examined()).orElse(0L),
+                backfilling.map(rebuildRow -> backfillRemaining(rebuildRow, at)).orElse(0L),
+                backfilling.map(rebuildRow -> backfilled(rebuildRow, at.partition()).examined()).orElse(0L),
                 Math.min(parked, OfHistory.MOST_PARKED));
     }
 
-    private long unfilled(Run run, StreamPartition at) {
+    private long backfillRemaining(RebuildRow rebuildRow, StreamPartition at) {
         int partitions = database.layout.stream(at.stream()).orElseThrow().partitions();
         long examined = IntStream.range(0, partitions)
-                .mapToLong(partition -> filled(run, partition).examined())
+                .mapToLong(partition -> backfilled(rebuildRow, partition).examined())
                 .sum();
         List<Integer> sharing = IntStream.range(0, partitions)
-                .filter(partition -> !filled(run, partition).through())
+                .filter(partition -> !backfilled(rebuildRow, partition).through())
                 .boxed()
                 .toList();
-        return Math.max(1, (run.total() - examined + sharing.indexOf(at.partition())) / sharing.size());
+        return Math.max(1, (rebuildRow.total() - examined + sharing.indexOf(at.partition())) / sharing.size());
     }
 
-    private History.Place filled(Run run, int partition) {
-        return database.rebuilds.place(run.rebuild().no(), partition);
+    private History.Place backfilled(RebuildRow rebuildRow, int partition) {
+        return database.rebuilds.place(rebuildRow.rebuild().no(), partition);
     }
 
     private Optional<Status.Drill> drill(Attachment attachment) {
@@ -178,21 +178,21 @@ final class MemoryDistances implements Distances {
                 .orElse(Instant.MIN);
         return database.rebuilds
                 .find(attachment.child())
-                .filter(run ->
-                        run.rebuild().form() == Form.DRILL && run.rebuild().state() == Rebuild.State.DONE)
-                .flatMap(run -> run.ended()
+                .filter(rebuildRow ->
+                        rebuildRow.rebuild().form() == Form.DRILL && rebuildRow.rebuild().state() == Rebuild.State.DONE)
+                .flatMap(rebuildRow -> rebuildRow.ended()
                         .filter(end -> end.isAfter(attached))
-                        .map(end -> new Status.Drill(end, run.cause())));
+                        .map(end -> new Status.Drill(end, rebuildRow.cause())));
     }
 
     /**
      * Finds the first position that is not due. Timestamps never decrease within a partition, and records deleted by
      * retention were due.
      */
-    private static long firstNotDue(Collection<Row> pending, Instant published, long head) {
+    private static long firstNotDue(Collection<LogRow> pending, Instant published, long head) {
         return pending.stream()
-                .filter(row -> row.committedAt().isAfter(published))
-                .mapToLong(Row::position)
+                .filter(logRow -> logRow.committedAt().isAfter(published))
+                .mapToLong(LogRow::position)
                 .findFirst()
                 .orElse(head);
     }
@@ -203,7 +203,7 @@ final class MemoryDistances implements Distances {
 
     @Override
     public void failed(List<Failed> failures) {
-        link.writeBehind(() -> {
+        nodeConnection.writeAsync(() -> {
             Instant now = database.clock.instant();
             failures.stream().filter(this::isAttached).forEach(failed -> database.progress.failed(failed, now));
             return true;
@@ -211,6 +211,6 @@ final class MemoryDistances implements Distances {
     }
 
     private boolean isAttached(Failed failed) {
-        return !database.layout.isOver(failed.attachment());
+        return !database.layout.hasEnded(failed.attachment());
     }
 }

@@ -16,7 +16,7 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Upstream;
-import dev.fanout.testkit.memory.RebuildTable.Run;
+import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -31,44 +31,44 @@ import java.util.stream.IntStream;
 final class MemoryHistory implements History {
 
     private final MemoryDatabase database;
-    private final Link link;
-    private final Opened opened;
-    private final Successors successors;
+    private final NodeConnection nodeConnection;
+    private final StoreConfig storeConfig;
+    private final RebuildCursors rebuildCursors;
 
-    MemoryHistory(MemoryDatabase database, Link link, Opened opened) {
+    MemoryHistory(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
         this.database = database;
-        this.link = link;
-        this.opened = opened;
-        this.successors = new Successors(database);
+        this.nodeConnection = nodeConnection;
+        this.storeConfig = storeConfig;
+        this.rebuildCursors = new RebuildCursors(database);
     }
 
     @Override
     public boolean begin(Order order) {
-        return link.write(() -> {
-            Attachment child = standing(order.child());
-            Optional<Run> running = running(order.child());
+        return nodeConnection.write(() -> {
+            Attachment child = requireActive(order.child());
+            Optional<RebuildRow> running = running(order.child());
             if (running.isPresent()) {
                 checkSame(order, running.get());
                 return false;
             }
             Upstream.checkRebuildable(child, database.layout.children());
-            Attachment filled = order.form() != Form.IN_PLACE
-                    ? database.layout.addCopy(child, 1 + copies(child), order.epoch())
+            Attachment backfilled = order.form() != Form.IN_PLACE
+                    ? database.layout.addGeneration(child, 1 + maxGeneration(child), order.epoch())
                     : database.layout.renew(child, order.epoch());
             partitions(child)
-                    .forEach(at -> database.cursors.attach(filled, at.partition(), successors.anchor(child, at)));
+                    .forEach(at -> database.cursors.attach(backfilled, at.partition(), rebuildCursors.startPosition(child, at)));
             if (order.form() == Form.IN_PLACE) {
-                raiseTokens(child);
-                successors.follow(child, filled, partitions(child), order.effects());
+                revokeLeases(child);
+                rebuildCursors.inheritGates(child, backfilled, partitions(child), order.effects());
             }
-            database.rebuilds.began(filled.no(), new Beginning(now(), 0));
-            database.rebuilds.add(run(order, filled, Math.max(copies(child), filled.generation())));
+            database.rebuilds.began(backfilled.no(), new Beginning(now(), 0));
+            database.rebuilds.add(rebuildRow(order, backfilled, Math.max(maxGeneration(child), backfilled.generation())));
             database.wakes.changed();
             return true;
         });
     }
 
-    private Attachment standing(String child) {
+    private Attachment requireActive(String child) {
         Stored stored = database.layout
                 .child(child)
                 .filter(known -> known.state() != Attachments.State.DETACHED)
@@ -76,48 +76,48 @@ final class MemoryHistory implements History {
                         "child '" + child + "' is not rebuilt: it is not attached; attach it first"));
         if (stored.state() == Attachments.State.PAUSED) {
             throw new StartRefusedException(
-                    "child '" + child + "' is not rebuilt: it stands still, and nobody would fill it; resume it first");
+                    "child '" + child + "' is not rebuilt: it is paused, so the backfill would not run; resume it first");
         }
         return stored.attachment();
     }
 
-    private static void checkSame(Order order, Run running) {
+    private static void checkSame(Order order, RebuildRow running) {
         Form form = running.rebuild().form();
         if (form != order.form() || running.cancelled()) {
             throw new StartRefusedException(
                     "child '" + order.child() + "' is not rebuilt " + order.form() + ": a rebuild " + form
                             + (running.cancelled()
-                                    ? " that was called off is dropping its copy; start again when it is over"
+                                    ? " was called off and is still dropping its generation; start again when it has finished"
                                     : " is under way; wait for it, or cancel it"));
         }
     }
 
-    private Optional<Run> running(String child) {
+    private Optional<RebuildRow> running(String child) {
         return database.rebuilds
                 .find(child)
                 .filter(run -> !run.rebuild().state().isOver());
     }
 
     /** Returns the highest generation that the child's store has had. Generations are never reused. */
-    private int copies(Attachment child) {
-        int last = database.rebuilds.find(child.child()).map(Run::copies).orElse(0);
+    private int maxGeneration(Attachment child) {
+        int last = database.rebuilds.find(child.child()).map(RebuildRow::maxGeneration).orElse(0);
         return Math.max(last, child.generation());
     }
 
-    private Run run(Order order, Attachment filled, int copies) {
+    private RebuildRow rebuildRow(Order order, Attachment backfilled, int maxGeneration) {
         boolean empties = order.form() == Form.IN_PLACE && order.empties();
         Rebuilding rebuild = new Rebuilding(
                 database.rebuilds.nextNo(),
                 order.child(),
-                filled.no(),
-                filled.generation(),
+                backfilled.no(),
+                backfilled.generation(),
                 order.form(),
                 empties ? State.EMPTYING : State.FILLING,
                 order.effects(),
                 database.entities.last());
-        return new Run(
+        return new RebuildRow(
                 rebuild,
-                copies,
+                maxGeneration,
                 database.entities.events(),
                 database.layout.incarnation(),
                 now(),
@@ -137,22 +137,22 @@ final class MemoryHistory implements History {
         return "child/" + child.child() + "/" + at.partition();
     }
 
-    private void raiseTokens(Attachment child) {
-        partitions(child).forEach(at -> database.leases.raise(lease(child, at)));
+    private void revokeLeases(Attachment child) {
+        partitions(child).forEach(at -> database.leases.revoke(lease(child, at)));
     }
 
     @Override
     public boolean cancel(String child) {
-        return link.write(() -> callOff(child));
+        return nodeConnection.write(() -> cancelRebuild(child));
     }
 
     /** Cancels a rebuild within a transaction. */
-    boolean callOff(String child) {
-        Optional<Run> running = running(child).filter(run -> run.rebuild().state() != State.DROPPING);
+    boolean cancelRebuild(String child) {
+        Optional<RebuildRow> running = running(child).filter(run -> run.rebuild().state() != State.DROPPING);
         running.ifPresent(run -> {
             State next = State.CANCELLED;
             if (run.rebuild().form() != Form.IN_PLACE) {
-                endCopy(run);
+                endGeneration(run);
                 next = State.DROPPING;
             }
             State then = next;
@@ -163,12 +163,12 @@ final class MemoryHistory implements History {
         return running.isPresent();
     }
 
-    private void endCopy(Run run) {
-        raiseTokens(filled(run));
-        database.layout.removeCopy(filled(run));
+    private void endGeneration(RebuildRow run) {
+        revokeLeases(backfilled(run));
+        database.layout.removeGeneration(backfilled(run));
     }
 
-    private Attachment filled(Run run) {
+    private Attachment backfilled(RebuildRow run) {
         return database.layout.layout().attachments().stream()
                 .filter(one -> one.no() == run.rebuild().attachment())
                 .findFirst()
@@ -181,18 +181,18 @@ final class MemoryHistory implements History {
 
     @Override
     public Optional<Rebuild> latest(String child) {
-        return link.read(() -> database.rebuilds.find(child).map(this::report));
+        return nodeConnection.read(() -> database.rebuilds.find(child).map(this::report));
     }
 
     @Override
     public Optional<Rebuild> rebuild(Rebuilding rebuild) {
-        return link.read(() -> database.rebuilds
+        return nodeConnection.read(() -> database.rebuilds
                 .find(rebuild.child())
                 .filter(run -> run.rebuild().no() == rebuild.no())
                 .map(this::report));
     }
 
-    private Rebuild report(Run run) {
+    private Rebuild report(RebuildRow run) {
         Rebuilding rebuild = run.rebuild();
         List<Place> places = database.rebuilds.places(rebuild.no());
         List<ParkedEntity> parked = database.parked.list(rebuild.attachment(), Integer.MAX_VALUE, database.entities);
@@ -211,7 +211,7 @@ final class MemoryHistory implements History {
 
     @Override
     public Optional<Beginning> beginning(String child) {
-        return link.read(() -> database.layout
+        return nodeConnection.read(() -> database.layout
                 .layout()
                 .attachment(child)
                 .flatMap(attached -> database.rebuilds.beginning(attached.no())));
@@ -219,7 +219,7 @@ final class MemoryHistory implements History {
 
     @Override
     public boolean isOwned(String child) {
-        return link.read(() -> database.layout
+        return nodeConnection.read(() -> database.layout
                 .child(child)
                 .map(Stored::attachment)
                 .filter(attached ->
@@ -229,23 +229,23 @@ final class MemoryHistory implements History {
 
     @Override
     public boolean emptied(Lease lease, Rebuilding rebuild) {
-        return link.write(() -> {
+        return nodeConnection.write(() -> {
             boolean owned = database.leases.isOwned(lease);
             Optional<Attachment> lacking = database.layout
                     .layout()
                     .attachment(rebuild.child())
                     .filter(serving -> serving.generation() == rebuild.generation())
-                    .filter(serving -> !database.rebuilds.isYetToFill(serving, rebuild, owned));
-            lacking.ifPresent(database.layout::lost);
+                    .filter(serving -> !database.rebuilds.isBackfillPending(serving, rebuild, owned));
+            lacking.ifPresent(database.layout::markLoss);
             return lacking.isPresent();
         });
     }
 
     @Override
     public boolean proceed(Lease lease, Rebuilding rebuild, State from) {
-        return link.writeBehind(() -> {
+        return nodeConnection.writeAsync(() -> {
             database.leases.fence(lease);
-            Optional<Run> run = database.rebuilds
+            Optional<RebuildRow> run = database.rebuilds
                     .find(rebuild.child())
                     .filter(known -> known.rebuild().no() == rebuild.no()
                             && known.rebuild().state() == from);
@@ -257,12 +257,12 @@ final class MemoryHistory implements History {
         });
     }
 
-    private boolean proceed(Run run) {
+    private boolean proceed(RebuildRow run) {
         Rebuilding rebuild = run.rebuild();
         return switch (rebuild.state()) {
             case EMPTYING -> turn(run, State.FILLING, rebuild.generation());
             case FILLING ->
-                isThrough(run)
+                isComplete(run)
                         && switch (rebuild.form()) {
                             case IN_PLACE -> finish(run);
                             case BESIDE -> change(run);
@@ -273,67 +273,67 @@ final class MemoryHistory implements History {
         };
     }
 
-    private boolean turn(Run run, State to, int generation) {
+    private boolean turn(RebuildRow run, State to, int generation) {
         database.rebuilds.change(run.rebuild().child(), known -> known.in(to, generation, now()));
         return true;
     }
 
-    private boolean leave(Run run) {
+    private boolean leave(RebuildRow run) {
         Attachment child =
                 database.layout.child(run.rebuild().child()).orElseThrow().attachment();
         if (run.cause().isPresent()) {
             database.layout.rebuilt(child, true);
         }
-        endCopy(run);
+        endGeneration(run);
         return turn(run, State.DROPPING, run.rebuild().generation());
     }
 
-    private boolean isThrough(Run run) {
-        return partitions(filled(run)).stream()
+    private boolean isComplete(RebuildRow run) {
+        return partitions(backfilled(run)).stream()
                 .allMatch(at -> database.rebuilds
                         .place(run.rebuild().no(), at.partition())
                         .through());
     }
 
-    private boolean finish(Run run) {
-        database.layout.rebuilt(filled(run), isDoubtful(run));
+    private boolean finish(RebuildRow run) {
+        database.layout.rebuilt(backfilled(run), mayBeInconsistent(run));
         return turn(run, State.DONE, run.rebuild().generation());
     }
 
     /** Returns whether the backfilled store missed records or may contain events lost in a restore. */
-    private boolean isDoubtful(Run run) {
+    private boolean mayBeInconsistent(RebuildRow run) {
         return database.layout.incarnation() > run.incarnation()
                 || database.layout.hasMissed(run.rebuild().attachment());
     }
 
-    private boolean change(Run run) {
-        Attachment copy = filled(run);
+    private boolean change(RebuildRow run) {
+        Attachment replacement = backfilled(run);
         Attachment old =
                 database.layout.child(run.rebuild().child()).orElseThrow().attachment();
-        if (old.paused() || partitions(old).stream().anyMatch(at -> successors.isBehind(copy, old, at.partition()))) {
+        if (old.paused() || partitions(old).stream().anyMatch(at -> rebuildCursors.isBehind(replacement, old, at.partition()))) {
             return false;
         }
-        raiseTokens(old);
-        raiseTokens(copy);
-        database.parked.renew(copy, old);
-        successors.follow(old, copy, partitions(old), run.rebuild().effects());
-        database.layout.replace(old, copy);
-        database.layout.rebuilt(old, isDoubtful(run));
+        revokeLeases(old);
+        revokeLeases(replacement);
+        database.parked.renew(replacement, old);
+        rebuildCursors.inheritGates(old, replacement, partitions(old), run.rebuild().effects());
+        database.layout.replace(old, replacement);
+        database.layout.rebuilt(old, mayBeInconsistent(run));
         return turn(run, State.DROPPING, old.generation());
     }
 
     @Override
     public void blame(Lease lease, Rebuilding rebuild, String cause) {
-        link.writeBehind(() -> {
+        nodeConnection.writeAsync(() -> {
             database.leases.fence(lease);
-            database.rebuilds.change(rebuild.child(), run -> run.because(Optional.of(Causes.storable(cause))));
+            database.rebuilds.change(rebuild.child(), run -> run.withCause(Optional.of(Causes.storable(cause))));
             return true;
         });
     }
 
     @Override
     public Place place(Rebuilding rebuild, int partition) {
-        return link.read(() -> database.rebuilds.place(rebuild.no(), partition));
+        return nodeConnection.read(() -> database.rebuilds.place(rebuild.no(), partition));
     }
 
     @Override
@@ -345,35 +345,35 @@ final class MemoryHistory implements History {
             return true;
         };
         if (to.through()) {
-            link.write(moving);
+            nodeConnection.write(moving);
         } else {
-            link.writeBehind(moving);
+            nodeConnection.writeAsync(moving);
         }
     }
 
     @Override
     public List<Numbered> entities(long from, long to, int limit) {
-        return link.read(() -> database.entities.numbered(from, to, limit));
+        return nodeConnection.read(() -> database.entities.numbered(from, to, limit));
     }
 
     @Override
     public Page read(List<Long> entities, long after, int stream, int limit, long bytes) {
-        return link.read(() -> database.entities.page(entities, after, stream, limit, bytes, opened.codec()));
+        return nodeConnection.read(() -> database.entities.page(entities, after, stream, limit, bytes, storeConfig.codec()));
     }
 
     @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
-        return link.read(() -> database.log.ahead(partition, from, limit));
+        return nodeConnection.read(() -> database.log.ahead(partition, from, limit));
     }
 
     @Override
     public Map<Long, Long> unpublished(int stream) {
-        return link.read(() -> EventRow.lowest(database.outbox.events(stream)));
+        return nodeConnection.read(() -> EventRow.lowest(database.outbox.events(stream)));
     }
 
     @Override
     public Set<Integer> prunable(Set<Integer> streams, Instant before) {
-        return link.read(() -> database.entities
+        return nodeConnection.read(() -> database.entities
                 .old(before)
                 .flatMap(event -> event.streams().stream())
                 .filter(streams::contains)
@@ -382,8 +382,8 @@ final class MemoryHistory implements History {
 
     @Override
     public Pruned prune(Instant before, long after, int limit) {
-        return link.write(() -> {
-            List<EventRow> old = database.unneeded(before, after, limit);
+        return nodeConnection.write(() -> {
+            List<EventRow> old = database.prunable(before, after, limit);
             old.forEach(event -> {
                 database.entities.remove(event);
                 event.streams().forEach(stream -> database.rebuilds.pruned(stream, before));
@@ -394,6 +394,6 @@ final class MemoryHistory implements History {
 
     @Override
     public Map<Integer, Instant> pruned() {
-        return link.read(database.rebuilds::pruned);
+        return nodeConnection.read(database.rebuilds::pruned);
     }
 }

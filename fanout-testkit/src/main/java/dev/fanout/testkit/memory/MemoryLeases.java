@@ -14,28 +14,28 @@ import java.util.stream.Stream;
 final class MemoryLeases implements Leases {
 
     private final MemoryDatabase database;
-    private final Link link;
+    private final NodeConnection nodeConnection;
     private final MemoryWakes self;
 
-    MemoryLeases(MemoryDatabase database, Link link, MemoryWakes self) {
+    MemoryLeases(MemoryDatabase database, NodeConnection nodeConnection, MemoryWakes self) {
         this.database = database;
-        this.link = link;
+        this.nodeConnection = nodeConnection;
         this.self = self;
     }
 
     @Override
     public long join(String name, Duration leaseLength, Set<String> children) {
-        return link.write(() -> database.leases.join(name, leaseLength, children));
+        return nodeConnection.write(() -> database.leases.join(name, leaseLength, children));
     }
 
     @Override
     public boolean beat(long node) {
-        return link.write(() -> database.leases.beat(node));
+        return nodeConnection.write(() -> database.leases.heartbeat(node));
     }
 
     @Override
     public void knows(long node, Set<String> children) {
-        link.write(() -> {
+        nodeConnection.write(() -> {
             database.leases.knows(node, children);
             database.wakes.released(self);
             return true;
@@ -44,13 +44,13 @@ final class MemoryLeases implements Leases {
 
     @Override
     public Survey survey() {
-        return link.read(() -> new Survey(
+        return nodeConnection.read(() -> new Survey(
                 database.leases.nodes(),
                 database.leases.leases(),
-                database.leases.ended(),
+                database.leases.revoked(),
                 database.log.heads(no -> database.layout.stream(no).isPresent()),
                 layout(),
-                Stream.concat(database.parked.asked().stream(), database.queues.asked())
+                Stream.concat(database.parked.partitionsWithRequests().stream(), database.queues.partitionsToCatchUp())
                         .collect(Collectors.toSet()),
                 new Incarnation(database.layout.incarnation(), database.layout.isRestored())));
     }
@@ -62,12 +62,12 @@ final class MemoryLeases implements Leases {
 
     @Override
     public Optional<Lease> take(String resource, long seen, long node) {
-        return link.writeBehind(() -> database.leases.take(resource, seen, node));
+        return nodeConnection.writeAsync(() -> database.leases.take(resource, seen, node));
     }
 
     @Override
     public void release(Lease lease) {
-        link.write(() -> {
+        nodeConnection.write(() -> {
             if (database.leases.release(lease)) {
                 database.wakes.released(self);
             }
@@ -77,7 +77,7 @@ final class MemoryLeases implements Leases {
 
     @Override
     public void remove(long node) {
-        link.write(() -> {
+        nodeConnection.write(() -> {
             database.leases.remove(node);
             database.wakes.released(self);
             return true;

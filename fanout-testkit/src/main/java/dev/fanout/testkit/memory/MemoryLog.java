@@ -16,23 +16,23 @@ import java.util.Optional;
 final class MemoryLog implements Log {
 
     private final MemoryDatabase database;
-    private final Link link;
-    private final Opened opened;
+    private final NodeConnection nodeConnection;
+    private final StoreConfig storeConfig;
 
-    MemoryLog(MemoryDatabase database, Link link, Opened opened) {
+    MemoryLog(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
         this.database = database;
-        this.link = link;
-        this.opened = opened;
+        this.nodeConnection = nodeConnection;
+        this.storeConfig = storeConfig;
     }
 
     @Override
     public Slab read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
-        return link.read(() -> {
+        return nodeConnection.read(() -> {
             Instant due =
                     delay.isZero() ? Instant.MAX : database.clock.instant().minus(delay);
             List<LogRecord> records = new ArrayList<>();
             long left = bytes;
-            for (LogTable.Row row : database.log.from(partition, from)) {
+            for (LogTable.LogRow row : database.log.from(partition, from)) {
                 if (row.committedAt().isAfter(due)) {
                     return new Slab(records, Optional.of(Duration.between(due, row.committedAt())));
                 }
@@ -40,7 +40,7 @@ final class MemoryLog implements Log {
                 if (records.size() == limit || (left < 0 && !records.isEmpty())) {
                     break;
                 }
-                records.add(row.record(opened.codec()));
+                records.add(row.record(storeConfig.codec()));
             }
             return new Slab(records, Optional.empty());
         });
@@ -48,9 +48,9 @@ final class MemoryLog implements Log {
 
     @Override
     public Optional<Event> event(EntityRef entity, long version) {
-        return link.read(() -> database.entities.history(entity).stream()
+        return nodeConnection.read(() -> database.entities.history(entity).stream()
                 .filter(row -> row.version() == version)
                 .findFirst()
-                .map(row -> row.event(opened.codec())));
+                .map(row -> row.event(storeConfig.codec())));
     }
 }

@@ -17,27 +17,27 @@ import java.util.Optional;
 final class MemoryOutbox implements Outbox {
 
     private final MemoryDatabase database;
-    private final Link link;
-    private final Opened opened;
+    private final NodeConnection nodeConnection;
+    private final StoreConfig storeConfig;
     private final MemoryWakes self;
 
-    MemoryOutbox(MemoryDatabase database, Link link, Opened opened, MemoryWakes self) {
+    MemoryOutbox(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig, MemoryWakes self) {
         this.database = database;
-        this.link = link;
-        this.opened = opened;
+        this.nodeConnection = nodeConnection;
+        this.storeConfig = storeConfig;
         this.self = self;
     }
 
     @Override
     public Publication publish(Request request) {
-        return link.writeBehind(() -> {
+        return nodeConnection.writeAsync(() -> {
             if (!request.expected() && rows(request).isEmpty()) {
-                database.progress.looked(request.lane(), database.clock.instant());
+                database.progress.polled(request.lane(), database.clock.instant());
                 return publication(List.of());
             }
             checkTails(request.tails());
             requireOwned(request);
-            database.progress.looked(request.lane(), database.clock.instant());
+            database.progress.polled(request.lane(), database.clock.instant());
             List<Placed> placed = place(request);
             if (!placed.isEmpty()) {
                 database.outbox.frontier(request.lane(), request.frontier());
@@ -69,30 +69,30 @@ final class MemoryOutbox implements Outbox {
     }
 
     private List<Placed> place(Request request) {
-        List<OutboxTable.Row> rows = rows(request);
+        List<OutboxTable.OutboxRow> rows = rows(request);
         List<Placed> placed = new ArrayList<>();
         long bytes = request.withEvents() ? request.bytes() : -1;
-        for (OutboxTable.Row row : rows.subList(0, Math.min(request.limit(), rows.size()))) {
-            LogRecord record = publish(row);
+        for (OutboxTable.OutboxRow outboxRow : rows.subList(0, Math.min(request.limit(), rows.size()))) {
+            LogRecord record = publish(outboxRow);
             bytes = bytes < record.size() ? -1 : bytes - record.size();
             placed.add(new Placed(
-                    row.id(), row.to(), record.position(), bytes < 0 ? Optional.empty() : Optional.of(record)));
+                    outboxRow.id(), outboxRow.to(), record.position(), bytes < 0 ? Optional.empty() : Optional.of(record)));
         }
         return placed;
     }
 
-    private List<OutboxTable.Row> rows(Request request) {
+    private List<OutboxTable.OutboxRow> rows(Request request) {
         return request.full()
                 ? database.outbox.rows(request.lane())
                 : database.outbox.rows(request.lane(), request.frontier());
     }
 
-    private LogRecord publish(OutboxTable.Row row) {
-        database.outbox.remove(row);
-        boolean numbered = database.layout.isByTenant(row.to().stream());
+    private LogRecord publish(OutboxTable.OutboxRow outboxRow) {
+        database.outbox.remove(outboxRow);
+        boolean numbered = database.layout.isByTenant(outboxRow.to().stream());
         return database.log
-                .add(row.to(), row.event(), database.clock.instant(), numbered)
-                .record(opened.codec());
+                .add(outboxRow.to(), outboxRow.event(), database.clock.instant(), numbered)
+                .record(storeConfig.codec());
     }
 
     private void announce(Request request) {
@@ -103,7 +103,7 @@ final class MemoryOutbox implements Outbox {
 
     @Override
     public void keep(Lease lease, int lane, Frontier frontier, Map<StreamPartition, Long> tails) {
-        link.writeBehind(() -> {
+        nodeConnection.writeAsync(() -> {
             checkTails(tails);
             database.leases.fence(lease);
             database.outbox.frontier(lane, frontier);
@@ -113,11 +113,11 @@ final class MemoryOutbox implements Outbox {
 
     @Override
     public Frontier frontier(int lane) {
-        return link.read(() -> database.outbox.frontier(lane));
+        return nodeConnection.read(() -> database.outbox.frontier(lane));
     }
 
     @Override
     public long waiting(int lane) {
-        return link.read(() -> database.outbox.rows(lane).size());
+        return nodeConnection.read(() -> database.outbox.rows(lane).size());
     }
 }

@@ -13,54 +13,54 @@ import java.util.Optional;
 final class MemoryParked implements Parked {
 
     private final MemoryDatabase database;
-    private final Link link;
-    private final Opened opened;
+    private final NodeConnection nodeConnection;
+    private final StoreConfig storeConfig;
 
-    MemoryParked(MemoryDatabase database, Link link, Opened opened) {
+    MemoryParked(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
         this.database = database;
-        this.link = link;
-        this.opened = opened;
+        this.nodeConnection = nodeConnection;
+        this.storeConfig = storeConfig;
     }
 
     @Override
     public List<Request> requests(Layout.Attachment attachment, int partition, int limit) {
-        return link.read(() -> database.parked.requests(attachment, partition, limit, database.entities::name));
+        return nodeConnection.read(() -> database.parked.requests(attachment, partition, limit, database.entities::name));
     }
 
     @Override
     public List<LogRecord> events(Layout.Attachment attachment, long entityNo, int limit, long bytes) {
-        return link.read(() -> LogTable.upTo(database.parked.events(attachment, entityNo), limit, bytes).stream()
-                .map(row -> row.record(opened.codec()))
+        return nodeConnection.read(() -> LogTable.upTo(database.parked.events(attachment, entityNo), limit, bytes).stream()
+                .map(row -> row.record(storeConfig.codec()))
                 .toList());
     }
 
     @Override
     public long count(Layout.Attachment attachment, int partition, long from, long to) {
-        return link.read(() -> database.parked.count(attachment, partition, from, to));
+        return nodeConnection.read(() -> database.parked.count(attachment, partition, from, to));
     }
 
     @Override
-    public long request(Layout.Attachment attachment, Optional<EntityRef> entity, Wish wish) {
-        return link.write(() -> {
-            long asked = ask(attachment, entity, wish);
-            if (asked > 0) {
-                database.wakes.asked();
+    public long request(Layout.Attachment attachment, Optional<EntityRef> entity, Wish action) {
+        return nodeConnection.write(() -> {
+            long affected = submitRequest(attachment, entity, action);
+            if (affected > 0) {
+                database.wakes.requested();
             }
-            return asked;
+            return affected;
         });
     }
 
-    private long ask(Layout.Attachment attachment, Optional<EntityRef> entity, Wish wish) {
+    private long submitRequest(Layout.Attachment attachment, Optional<EntityRef> entity, Wish action) {
         if (entity.isEmpty()) {
-            return database.parked.request(attachment, Optional.empty(), wish);
+            return database.parked.request(attachment, Optional.empty(), action);
         }
         return entity.flatMap(database.entities::row)
-                .map(row -> database.parked.request(attachment, Optional.of(row.no()), wish))
+                .map(row -> database.parked.request(attachment, Optional.of(row.no()), action))
                 .orElse(0L);
     }
 
     @Override
     public List<ParkedEntity> list(Layout.Attachment attachment, int limit) {
-        return link.read(() -> database.parked.list(attachment.no(), limit, database.entities));
+        return nodeConnection.read(() -> database.parked.list(attachment.no(), limit, database.entities));
     }
 }

@@ -30,18 +30,18 @@ import java.util.stream.Stream;
 final class MemoryQueues implements Queues {
 
     private final MemoryDatabase database;
-    private final Link link;
+    private final NodeConnection nodeConnection;
     private final Blocks blocks;
 
-    MemoryQueues(MemoryDatabase database, Link link, Opened opened) {
+    MemoryQueues(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
         this.database = database;
-        this.link = link;
-        this.blocks = new MemoryBlocks(database, link, opened);
+        this.nodeConnection = nodeConnection;
+        this.blocks = new MemoryBlocks(database, nodeConnection, storeConfig);
     }
 
     @Override
     public OptionalInt register(String queue, List<Registration> instances) {
-        return link.write(() -> attached(queue)
+        return nodeConnection.write(() -> attached(queue)
                 .map(attachment -> OptionalInt.of(register(attachment, instances)))
                 .orElseGet(OptionalInt::empty));
     }
@@ -66,13 +66,13 @@ final class MemoryQueues implements Queues {
             boolean isNew = database.queues
                     .find(attachment.child(), one.spec().tenant(), one.spec().id())
                     .isEmpty();
-            QueueTable.Row row = database.queues.put(attachment.child(), one);
+            QueueTable.InstanceRow row = database.queues.put(attachment.child(), one);
             if (isNew) {
                 added++;
                 partitions.forEach(at -> start(attachment, at, row));
             }
             if (database.queues.behind(row.no()).findAny().isPresent()) {
-                database.wakes.asked();
+                database.wakes.requested();
             }
         }
         return added;
@@ -85,7 +85,7 @@ final class MemoryQueues implements Queues {
                 .toList();
     }
 
-    private void start(Attachment attachment, StreamPartition at, QueueTable.Row row) {
+    private void start(Attachment attachment, StreamPartition at, QueueTable.InstanceRow row) {
         Start start = row.spec().start();
         if (start instanceof Start.Tail) {
             return;
@@ -101,7 +101,7 @@ final class MemoryQueues implements Queues {
     private long positionSince(StreamPartition at, Instant moment) {
         return database.log.from(at, 0).stream()
                 .filter(record -> !record.committedAt().isBefore(moment))
-                .mapToLong(LogTable.Row::position)
+                .mapToLong(LogTable.LogRow::position)
                 .findFirst()
                 .orElseGet(() -> database.log.head(at));
     }
@@ -109,7 +109,7 @@ final class MemoryQueues implements Queues {
     @Override
     public long horizon(Attachment attachment, int partition) {
         StreamPartition at = new StreamPartition(attachment.stream(), partition);
-        return link.read(() -> attachment.delay().isZero()
+        return nodeConnection.read(() -> attachment.delay().isZero()
                 ? database.log.head(at)
                 : positionSince(
                         at, database.clock.instant().minus(attachment.delay()).plusNanos(1)));
@@ -117,8 +117,8 @@ final class MemoryQueues implements Queues {
 
     @Override
     public boolean remove(String queue, String tenant, String id) {
-        return link.write(() -> {
-            Optional<QueueTable.Row> row =
+        return nodeConnection.write(() -> {
+            Optional<QueueTable.InstanceRow> row =
                     attached(queue).flatMap(attachment -> database.queues.find(queue, tenant, id));
             row.ifPresent(database.queues::remove);
             return row.isPresent();
@@ -127,7 +127,7 @@ final class MemoryQueues implements Queues {
 
     @Override
     public List<Instance> list(String queue, String tenant, int limit) {
-        return link.read(() -> database.queues
+        return nodeConnection.read(() -> database.queues
                 .instances(queue)
                 .filter(row -> !row.removed() && row.spec().tenant().equals(tenant))
                 .sorted(Comparator.comparing(row -> row.spec().id()))
@@ -136,7 +136,7 @@ final class MemoryQueues implements Queues {
                 .toList());
     }
 
-    private Instance instance(QueueTable.Row row) {
+    private Instance instance(QueueTable.InstanceRow row) {
         InstanceSpec spec = row.spec();
         String config = row.registration().config();
         InstanceSpec stored = new InstanceSpec(
@@ -157,7 +157,7 @@ final class MemoryQueues implements Queues {
         Stream<Instance> blocked = database.queues
                 .blocks
                 .rows(row.no())
-                .map(BlockTable.Row::block)
+                .map(BlockTable.BlockRow::block)
                 .map(one -> new Instance(
                         stored, one.parked() ? State.PARKED : State.FAILING, one.cause(), lost, discarded));
         return Stream.concat(behind, blocked)
@@ -167,7 +167,7 @@ final class MemoryQueues implements Queues {
 
     @Override
     public Map<String, Set<String>> functions() {
-        return link.read(() -> {
+        return nodeConnection.read(() -> {
             Map<String, Set<String>> functions = new HashMap<>();
             database.queues
                     .instances()
@@ -181,16 +181,16 @@ final class MemoryQueues implements Queues {
 
     @Override
     public List<Subscription> changes(String queue, long since, int limit) {
-        return link.read(() -> database.queues
+        return nodeConnection.read(() -> database.queues
                 .instances(queue)
                 .filter(row -> row.change() > since)
-                .sorted(Comparator.comparingLong(QueueTable.Row::change))
+                .sorted(Comparator.comparingLong(QueueTable.InstanceRow::change))
                 .limit(limit)
                 .map(MemoryQueues::subscription)
                 .toList());
     }
 
-    private static Subscription subscription(QueueTable.Row row) {
+    private static Subscription subscription(QueueTable.InstanceRow row) {
         InstanceSpec spec = row.spec();
         return new Subscription(
                 row.no(),
@@ -207,12 +207,12 @@ final class MemoryQueues implements Queues {
 
     @Override
     public List<Behind> behind(Attachment attachment, int partition) {
-        return link.read(() -> database.queues.behind(attachment.no(), partition));
+        return nodeConnection.read(() -> database.queues.behind(attachment.no(), partition));
     }
 
     @Override
     public Map<Long, Integer> depths(Collection<Long> instances, int atMost) {
-        return link.read(() -> {
+        return nodeConnection.read(() -> {
             Map<Long, Integer> depths = new HashMap<>();
             instances.forEach(no -> depths.put(
                     no, Math.min(atMost, database.claims.unsettled(no).size())));

@@ -13,21 +13,21 @@ import java.util.List;
 final class MemoryRetention implements Retention {
 
     private final MemoryDatabase database;
-    private final Link link;
+    private final NodeConnection nodeConnection;
 
-    MemoryRetention(MemoryDatabase database, Link link) {
+    MemoryRetention(MemoryDatabase database, NodeConnection nodeConnection) {
         this.database = database;
-        this.link = link;
+        this.nodeConnection = nodeConnection;
     }
 
     @Override
     public Instant now() {
-        return link.read(database.clock::instant);
+        return nodeConnection.read(database.clock::instant);
     }
 
     @Override
     public Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
-        return link.writeBehind(() -> {
+        return nodeConnection.writeAsync(() -> {
             database.leases.fence(lease);
             long removed = database.log.removeOld(partition, before, limit);
             List<Attachment> queues = queuesOf(partition.stream());

@@ -34,10 +34,10 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     private static final Duration LAST_WAKE = Duration.ofSeconds(5);
 
     private final MemoryDatabase database;
-    private final Link link;
+    private final NodeConnection nodeConnection;
     private final Platform platform;
     private final boolean ownsPlatform;
-    private final Opened opened = new Opened();
+    private final StoreConfig storeConfig = new StoreConfig();
     private final MemoryWakes wakes;
     private final MemoryAppends appends;
     private final MemoryOutbox outbox;
@@ -58,21 +58,21 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.database = database;
         this.platform = platform;
         this.ownsPlatform = ownsPlatform;
-        this.link = new Link(database);
-        this.wakes = new MemoryWakes(database, link, platform);
-        this.appends = new MemoryAppends(database, link, opened);
-        this.outbox = new MemoryOutbox(database, link, opened, wakes);
-        this.log = new MemoryLog(database, link, opened);
-        this.tenants = new MemoryTenants(database, link, opened);
-        this.cursors = new MemoryCursors(database, link, opened);
-        this.parked = new MemoryParked(database, link, opened);
-        this.queues = new MemoryQueues(database, link, opened);
-        this.claims = new MemoryClaims(database, link, opened);
-        this.retention = new MemoryRetention(database, link);
-        this.distances = new MemoryDistances(database, link);
-        this.history = new MemoryHistory(database, link, opened);
-        this.attachments = new MemoryAttachments(database, link, history);
-        this.leases = new MemoryLeases(database, link, wakes);
+        this.nodeConnection = new NodeConnection(database);
+        this.wakes = new MemoryWakes(database, nodeConnection, platform);
+        this.appends = new MemoryAppends(database, nodeConnection, storeConfig);
+        this.outbox = new MemoryOutbox(database, nodeConnection, storeConfig, wakes);
+        this.log = new MemoryLog(database, nodeConnection, storeConfig);
+        this.tenants = new MemoryTenants(database, nodeConnection, storeConfig);
+        this.cursors = new MemoryCursors(database, nodeConnection, storeConfig);
+        this.parked = new MemoryParked(database, nodeConnection, storeConfig);
+        this.queues = new MemoryQueues(database, nodeConnection, storeConfig);
+        this.claims = new MemoryClaims(database, nodeConnection, storeConfig);
+        this.retention = new MemoryRetention(database, nodeConnection);
+        this.distances = new MemoryDistances(database, nodeConnection);
+        this.history = new MemoryHistory(database, nodeConnection, storeConfig);
+        this.attachments = new MemoryAttachments(database, nodeConnection, history);
+        this.leases = new MemoryLeases(database, nodeConnection, wakes);
     }
 
     static MemoryStore withOwnThreads(MemoryDatabase database) {
@@ -112,7 +112,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
      */
     public void cut() {
         synchronized (database) {
-            link.cut(true);
+            nodeConnection.cut(true);
             wakes.disconnected();
         }
     }
@@ -120,7 +120,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     /** Restores this node's connection to the database. */
     public void mend() {
         synchronized (database) {
-            link.cut(false);
+            nodeConnection.cut(false);
             wakes.reconnect();
         }
     }
@@ -140,15 +140,15 @@ public final class MemoryStore implements Store<MemoryTransaction> {
 
     @Override
     public Layout open(Declaration declaration) {
-        Layout layout = link.write(() -> {
+        Layout layout = nodeConnection.write(() -> {
             Layout before = database.layout.layout();
             for (Layout.Attachment attachment : database.layout.open(declaration)) {
                 attachments.begin(attachment, fromBeginning(attachment, declaration));
             }
-            endRelays(before, database.layout.layout());
+            revokeLaneLeases(before, database.layout.layout());
             return database.layout.layout();
         });
-        opened.with(declaration.codec(), declaration.settings());
+        storeConfig.with(declaration.codec(), declaration.settings());
         return layout;
     }
 
@@ -156,7 +156,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
      * Revokes the lane leases of new tenant-partitioned streams. As in PostgreSQL, a relay must know whether its lane
      * assigns tenant sequence numbers.
      */
-    private void endRelays(Layout before, Layout after) {
+    private void revokeLaneLeases(Layout before, Layout after) {
         after.streams().stream()
                 .filter(stream -> stream.partitioner() == Partitioner.TENANT
                         && before.stream(stream.no()).isEmpty())
@@ -172,7 +172,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
 
     @Override
     public void checkMayRun() {
-        link.read(database.layout::layout);
+        nodeConnection.read(database.layout::layout);
     }
 
     @Override

@@ -9,20 +9,20 @@ import java.util.List;
 final class MemoryTenants implements Tenants {
 
     private final MemoryDatabase database;
-    private final Link link;
-    private final Opened opened;
+    private final NodeConnection nodeConnection;
+    private final StoreConfig storeConfig;
 
-    MemoryTenants(MemoryDatabase database, Link link, Opened opened) {
+    MemoryTenants(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
         this.database = database;
-        this.link = link;
-        this.opened = opened;
+        this.nodeConnection = nodeConnection;
+        this.storeConfig = storeConfig;
     }
 
     @Override
     public List<Event> read(int stream, String tenant, long after, int limit, long bytes) {
-        return link.read(() -> LogTable.upTo(database.log.ofTenant(stream, tenant, after), limit, bytes).stream()
-                .map(row ->
-                        row.event().event(opened.codec(), row.tenantSequence()).in(database.layout.incarnation()))
+        return nodeConnection.read(() -> LogTable.upTo(database.log.ofTenant(stream, tenant, after), limit, bytes).stream()
+                .map(logRow ->
+                        logRow.event().event(storeConfig.codec(), logRow.tenantSequence()).in(database.layout.incarnation()))
                 .toList());
     }
 }

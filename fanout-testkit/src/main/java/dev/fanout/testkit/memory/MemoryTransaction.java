@@ -22,10 +22,10 @@ public final class MemoryTransaction implements AutoCloseable {
     final boolean waits;
 
     /** Everything below is guarded by the database's monitor. */
-    final EntityTable.Writes entities = new EntityTable.Writes();
+    final EntityTable.EntityWrites entities = new EntityTable.EntityWrites();
 
-    final OutboxTable.Writes outbox = new OutboxTable.Writes();
-    final HostTable.Writes rows = new HostTable.Writes();
+    final OutboxTable.OutboxWrites outbox = new OutboxTable.OutboxWrites();
+    final ApplicationTable.ApplicationWrites rows = new ApplicationTable.ApplicationWrites();
     final Set<Integer> notifications = new LinkedHashSet<>();
 
     /** The transaction whose lock this one is waiting for. Used for deadlock detection. */
@@ -33,9 +33,9 @@ public final class MemoryTransaction implements AutoCloseable {
     MemoryTransaction waitsFor;
 
     private OptionalLong id = OptionalLong.empty();
-    private State state = State.LIVE;
+    private TransactionState transactionState = TransactionState.LIVE;
 
-    private enum State {
+    private enum TransactionState {
         LIVE,
         ENDED,
         /** Aborted by a server crash. */
@@ -66,7 +66,7 @@ public final class MemoryTransaction implements AutoCloseable {
         try {
             database.commit(flushed, () -> write(step));
         } finally {
-            end(State.ENDED);
+            end(TransactionState.ENDED);
         }
     }
 
@@ -82,8 +82,8 @@ public final class MemoryTransaction implements AutoCloseable {
     /** Discards all writes and releases the locks. Does nothing if the transaction has ended. */
     public void rollback() {
         synchronized (database) {
-            if (state == State.LIVE) {
-                end(State.ENDED);
+            if (transactionState == TransactionState.LIVE) {
+                end(TransactionState.ENDED);
             }
         }
     }
@@ -115,7 +115,7 @@ public final class MemoryTransaction implements AutoCloseable {
         Objects.requireNonNull(value, "value");
         synchronized (database) {
             requireLive();
-            database.transactions.lock(this, new HostTable.Key(key));
+            database.transactions.lock(this, new ApplicationTable.ApplicationKey(key));
             rows.put(key, value);
         }
     }
@@ -141,22 +141,22 @@ public final class MemoryTransaction implements AutoCloseable {
     }
 
     void requireLive() {
-        if (state == State.LOST) {
+        if (transactionState == TransactionState.LOST) {
             throw new StoreUnavailableException("the connection of transaction " + this + " was lost", null);
         }
-        if (state == State.ENDED) {
+        if (transactionState == TransactionState.ENDED) {
             throw new AppendRefusedException(
-                    "transaction " + this + " has ended; nothing was written. Begin another one and use that");
+                    "transaction " + this + " has ended; nothing was written. Begin a new transaction");
         }
     }
 
     /** Aborts the transaction because the server crashed. */
     void lose() {
-        end(State.LOST);
+        end(TransactionState.LOST);
     }
 
-    private void end(State how) {
-        state = how;
+    private void end(TransactionState how) {
+        transactionState = how;
         database.transactions.end(this);
     }
 

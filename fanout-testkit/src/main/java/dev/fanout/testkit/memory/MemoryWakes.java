@@ -18,25 +18,25 @@ import org.jspecify.annotations.Nullable;
 final class MemoryWakes implements Wakes {
 
     private final MemoryDatabase database;
-    private final Link link;
+    private final NodeConnection nodeConnection;
     private final Platform platform;
-    private final Queue<Consumer<Hearer>> told = new ArrayDeque<>();
-    private boolean handingOn;
+    private final Queue<Consumer<Hearer>> inbox = new ArrayDeque<>();
+    private boolean dispatching;
     private long connection;
 
     @Nullable
-    private Hearer hearer;
+    private Hearer listener;
 
-    MemoryWakes(MemoryDatabase database, Link link, Platform platform) {
+    MemoryWakes(MemoryDatabase database, NodeConnection nodeConnection, Platform platform) {
         this.database = database;
-        this.link = link;
+        this.nodeConnection = nodeConnection;
         this.platform = platform;
     }
 
     @Override
-    public void listen(Hearer newHearer) {
+    public void listen(Hearer newListener) {
         synchronized (database) {
-            hearer = newHearer;
+            listener = newListener;
             database.wakes.join(this);
             connect();
         }
@@ -47,16 +47,16 @@ final class MemoryWakes implements Wakes {
         synchronized (database) {
             database.wakes.leave(this);
             connection++;
-            told.clear();
-            hearer = null;
+            inbox.clear();
+            listener = null;
         }
     }
 
     /** Drops the connection, with its lanes and pending notifications, and reconnects. */
     void reconnect() {
         synchronized (database) {
-            if (database.wakes.listens(this)) {
-                database.wakes.letGo(this);
+            if (database.wakes.isListening(this)) {
+                database.wakes.releaseLanes(this);
                 disconnected();
                 connect();
             }
@@ -66,30 +66,30 @@ final class MemoryWakes implements Wakes {
     /** Discards in-flight notifications and reports the disconnection. */
     void disconnected() {
         connection++;
-        told.clear();
-        tell(Hearer::disconnected);
+        inbox.clear();
+        enqueue(Hearer::disconnected);
     }
 
     private void connect() {
-        if (link.isUp()) {
-            tell(Hearer::connected);
+        if (nodeConnection.isUp()) {
+            enqueue(Hearer::connected);
         }
     }
 
     /** Delivers a notification sent on this connection, immediately or after a delay. */
-    void hear(Duration after, Consumer<Hearer> what) {
+    void receive(Duration after, Consumer<Hearer> callback) {
         if (after.isZero()) {
-            hear(connection, what);
+            receive(connection, callback);
         } else {
             long sentOn = connection;
-            handsOn(() -> platform.schedule(after, () -> hear(sentOn, what)));
+            tryStartDispatch(() -> platform.schedule(after, () -> receive(sentOn, callback)));
         }
     }
 
-    private void hear(long sentOn, Consumer<Hearer> what) {
+    private void receive(long sentOn, Consumer<Hearer> callback) {
         synchronized (database) {
-            if (sentOn == connection && link.isUp()) {
-                tell(what);
+            if (sentOn == connection && nodeConnection.isUp()) {
+                enqueue(callback);
             }
         }
     }
@@ -97,7 +97,7 @@ final class MemoryWakes implements Wakes {
     @Override
     public boolean hold(int lane) {
         synchronized (database) {
-            return link.isUp() && database.wakes.hold(this, lane);
+            return nodeConnection.isUp() && database.wakes.lock(this, lane);
         }
     }
 
@@ -105,65 +105,65 @@ final class MemoryWakes implements Wakes {
     public OptionalLong letGo(int lane) {
         synchronized (database) {
             // MUST be in this order: otherwise an append in between would neither notify nor be below the snapshot
-            boolean held = link.isUp() && database.wakes.letGo(this, lane);
+            boolean held = nodeConnection.isUp() && database.wakes.releaseLanes(this, lane);
             return held ? OptionalLong.of(database.transactions.next()) : OptionalLong.empty();
         }
     }
 
     @Override
     public void call(Awaited awaited) {
-        say(() -> database.wakes.called(awaited));
+        send(() -> database.wakes.called(awaited));
     }
 
     @Override
     public void answer(Awaited awaited) {
-        say(() -> database.wakes.answered(awaited));
+        send(() -> database.wakes.answered(awaited));
     }
 
-    private void say(Runnable what) {
-        link.writeBehind(() -> {
-            what.run();
+    private void send(Runnable callback) {
+        nodeConnection.writeAsync(() -> {
+            callback.run();
             return true;
         });
     }
 
-    private void tell(Consumer<Hearer> what) {
-        told.add(what);
-        if (!handingOn) {
-            handingOn = submit();
+    private void enqueue(Consumer<Hearer> callback) {
+        inbox.add(callback);
+        if (!dispatching) {
+            dispatching = submit();
         }
     }
 
     /** Schedules delivery. A node whose threads have stopped receives nothing, and this must not fail the commit. */
     private boolean submit() {
-        return handsOn(() -> platform.execute(this::handOn));
+        return tryStartDispatch(() -> platform.execute(this::dispatch));
     }
 
-    private boolean handsOn(Runnable submission) {
+    private boolean tryStartDispatch(Runnable submission) {
         try {
             submission.run();
             return true;
         } catch (RejectedExecutionException e) {
-            told.clear();
+            inbox.clear();
             return false;
         }
     }
 
-    private void handOn() {
+    private void dispatch() {
         try {
             next().run();
         } finally {
             synchronized (database) {
-                handingOn = !told.isEmpty() && submit();
+                dispatching = !inbox.isEmpty() && submit();
             }
         }
     }
 
     private Runnable next() {
         synchronized (database) {
-            Consumer<Hearer> what = told.poll();
-            Hearer to = hearer;
-            return what == null || to == null ? () -> {} : () -> what.accept(to);
+            Consumer<Hearer> callback = inbox.poll();
+            Hearer to = listener;
+            return callback == null || to == null ? () -> {} : () -> callback.accept(to);
         }
     }
 }

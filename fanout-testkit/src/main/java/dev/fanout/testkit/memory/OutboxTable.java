@@ -17,83 +17,83 @@ import java.util.stream.Stream;
 /** Stores committed, unpublished rows by lane and id, and the frontiers saved by relays. */
 final class OutboxTable {
 
-    private final Map<Integer, SortedMap<Long, Row>> lanes = new HashMap<>();
+    private final Map<Integer, SortedMap<Long, OutboxRow>> lanes = new HashMap<>();
     private final Map<Integer, Sequence> sequences = new HashMap<>();
     private final Map<Integer, Frontier> frontiers = new HashMap<>();
-    private final Journal journal;
+    private final UndoLog undoLog;
     private final Clock clock;
 
-    OutboxTable(Journal journal, Clock clock) {
-        this.journal = journal;
+    OutboxTable(UndoLog undoLog, Clock clock) {
+        this.undoLog = undoLog;
         this.clock = clock;
     }
 
     /** An event awaiting publication to a stream. */
-    record Row(long id, int lane, StreamPartition to, EventRow event, Instant writtenAt) {}
+    record OutboxRow(long id, int lane, StreamPartition to, EventRow event, Instant writtenAt) {}
 
     /** The uncommitted writes of a transaction. */
-    static final class Writes {
+    static final class OutboxWrites {
 
-        private final List<Row> rows = new ArrayList<>();
+        private final List<OutboxRow> rows = new ArrayList<>();
     }
 
     /** Allocates an id for each route. Ids increase in allocation order and are not reused after a rollback. */
-    void draw(Writes writes, EventRow event) {
+    void allocateIds(OutboxWrites outboxWrites, EventRow event) {
         for (Route route : event.facts().routes()) {
-            writes.rows.add(draw(event, route));
+            outboxWrites.rows.add(allocateIds(event, route));
         }
     }
 
     /** Allocates the id for a single route. */
-    Row draw(EventRow event, Route route) {
+    OutboxRow allocateIds(EventRow event, Route route) {
         long id = sequences
-                .computeIfAbsent(route.lane(), lane -> journal.sequence(1, Journal.AHEAD))
+                .computeIfAbsent(route.lane(), lane -> undoLog.sequence(1, UndoLog.AHEAD))
                 .next();
-        return new Row(
+        return new OutboxRow(
                 id, route.lane(), new StreamPartition(route.stream(), route.partition()), event, clock.instant());
     }
 
-    void commit(Writes writes) {
-        writes.rows.forEach(this::commit);
+    void commit(OutboxWrites outboxWrites) {
+        outboxWrites.rows.forEach(this::commit);
     }
 
-    void commit(Row row) {
-        journal.put(lane(row.lane()), row.id(), row);
+    void commit(OutboxRow outboxRow) {
+        undoLog.put(lane(outboxRow.lane()), outboxRow.id(), outboxRow);
     }
 
     /** Counts the rows that wait for a stream. */
     long count(int stream) {
         return lanes.values().stream()
                 .flatMap(rows -> rows.values().stream())
-                .filter(row -> row.to().stream() == stream)
+                .filter(outboxRow -> outboxRow.to().stream() == stream)
                 .count();
     }
 
     /** Returns the unpublished events of all lanes. */
     Stream<EventRow> events() {
-        return lanes.values().stream().flatMap(rows -> rows.values().stream()).map(Row::event);
+        return lanes.values().stream().flatMap(rows -> rows.values().stream()).map(OutboxRow::event);
     }
 
     /** Returns the unpublished events of a stream. */
     Stream<EventRow> events(int stream) {
         return lanes.values().stream()
                 .flatMap(rows -> rows.values().stream())
-                .filter(row -> row.to().stream() == stream)
-                .map(Row::event);
+                .filter(outboxRow -> outboxRow.to().stream() == stream)
+                .map(OutboxRow::event);
     }
 
     /** The rows of a lane, by ascending id. */
-    List<Row> rows(int lane) {
+    List<OutboxRow> rows(int lane) {
         return List.copyOf(lane(lane).values());
     }
 
     /** The rows beyond the frontier and in the ranges missing below it, by ascending id. */
-    List<Row> rows(int lane, Frontier frontier) {
-        SortedMap<Long, Row> rows = lane(lane);
+    List<OutboxRow> rows(int lane, Frontier frontier) {
+        SortedMap<Long, OutboxRow> rows = lane(lane);
         if (rows.isEmpty()) {
             return List.of();
         }
-        List<Row> found = new ArrayList<>();
+        List<OutboxRow> found = new ArrayList<>();
         frontier.missing()
                 .forEach(range ->
                         found.addAll(rows.subMap(range.from(), range.to() + 1).values()));
@@ -101,8 +101,8 @@ final class OutboxTable {
         return found;
     }
 
-    void remove(Row row) {
-        journal.remove(lane(row.lane()), row.id());
+    void remove(OutboxRow outboxRow) {
+        undoLog.remove(lane(outboxRow.lane()), outboxRow.id());
     }
 
     Frontier frontier(int lane) {
@@ -110,10 +110,10 @@ final class OutboxTable {
     }
 
     void frontier(int lane, Frontier frontier) {
-        journal.put(frontiers, lane, frontier);
+        undoLog.put(frontiers, lane, frontier);
     }
 
-    private SortedMap<Long, Row> lane(int lane) {
+    private SortedMap<Long, OutboxRow> lane(int lane) {
         return lanes.computeIfAbsent(lane, n -> new TreeMap<>());
     }
 }

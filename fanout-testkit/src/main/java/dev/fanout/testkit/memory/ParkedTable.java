@@ -30,111 +30,111 @@ import org.jspecify.annotations.Nullable;
 /** Stores parked entities and their events. */
 final class ParkedTable {
 
-    private final Map<Key, Row> entities = new HashMap<>();
-    private final Map<Key, NavigableMap<Long, LogTable.Row>> events = new HashMap<>();
-    private final Journal journal;
-    private long asked;
+    private final Map<ParkedKey, ParkedRow> entities = new HashMap<>();
+    private final Map<ParkedKey, NavigableMap<Long, LogTable.LogRow>> events = new HashMap<>();
+    private final UndoLog undoLog;
+    private long requestCount;
 
-    ParkedTable(Journal journal) {
-        this.journal = journal;
+    ParkedTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
     }
 
-    private record Key(int attachment, long entity) {}
+    private record ParkedKey(int attachment, long entity) {}
 
     /** A requeue or discard request for an entity. {@code nth} gives the request order. */
-    private record Asked(long nth, Wish wish, long upTo) {}
+    private record PendingRequest(long nth, Wish action, long upTo) {}
 
-    private record Row(
-            Key key,
+    private record ParkedRow(
+            ParkedKey parkedKey,
             int partition,
-            Blocked why,
+            Blocked cause,
             int attempts,
             Instant parkedAt,
             Instant lastTriedAt,
-            int asks,
-            @Nullable Asked asked) {
+            int pending,
+            @Nullable PendingRequest requestCount) {
 
-        Row again(Blocked other, Instant now) {
-            Asked later = asks > other.answered() ? asked : null;
-            return new Row(key, partition, other, attempts + other.attempts(), parkedAt, now, asks, later);
+        ParkedRow retried(Blocked other, Instant now) {
+            PendingRequest later = pending > other.answered() ? requestCount : null;
+            return new ParkedRow(parkedKey, partition, other, attempts + other.attempts(), parkedAt, now, pending, later);
         }
 
-        Row asked(Asked what) {
-            return new Row(key, partition, why, attempts, parkedAt, lastTriedAt, asks + 1, what);
+        ParkedRow asked(PendingRequest what) {
+            return new ParkedRow(parkedKey, partition, cause, attempts, parkedAt, lastTriedAt, pending + 1, what);
         }
     }
 
     boolean isParked(Layout.Attachment attachment, long entity) {
-        return entities.containsKey(new Key(attachment.no(), entity));
+        return entities.containsKey(new ParkedKey(attachment.no(), entity));
     }
 
     /** Deletes the rows of ended attachments. */
-    long sweep(IntPredicate over) {
-        return journal.removeIf(entities, key -> over.test(key.attachment()))
-                + journal.removeIf(events, key -> over.test(key.attachment()));
+    long sweep(IntPredicate ended) {
+        return undoLog.removeIf(entities, parkedKey -> ended.test(parkedKey.attachment()))
+                + undoLog.removeIf(events, parkedKey -> ended.test(parkedKey.attachment()));
     }
 
     Stream<EventRow> events() {
-        return events.values().stream().flatMap(rows -> rows.values().stream()).map(LogTable.Row::event);
+        return events.values().stream().flatMap(rows -> rows.values().stream()).map(LogTable.LogRow::event);
     }
 
     /** Returns the partitions with pending requests. */
-    Set<Leases.Asked> asked() {
+    Set<Leases.Asked> partitionsWithRequests() {
         return entities.values().stream()
-                .filter(row -> row.asked() != null)
-                .map(row -> new Leases.Asked(row.key().attachment(), row.partition()))
+                .filter(row -> row.requestCount() != null)
+                .map(row -> new Leases.Asked(row.parkedKey().attachment(), row.partition()))
                 .collect(Collectors.toSet());
     }
 
-    void advance(Advance step, Instant now, EntityTable stored, LogTable log) {
-        for (Blocked one : step.parking().blocked()) {
-            Key key = new Key(step.attachment().no(), one.entityNo());
-            Row known = entities.get(key);
-            Row row = new Row(key, step.partition(), one, one.attempts(), now, now, 0, null);
-            journal.put(entities, key, known == null ? row : known.again(one, now));
+    void advance(Advance checkpoint, Instant now, EntityTable stored, LogTable log) {
+        for (Blocked entry : checkpoint.parking().blocked()) {
+            ParkedKey parkedKey = new ParkedKey(checkpoint.attachment().no(), entry.entityNo());
+            ParkedRow known = entities.get(parkedKey);
+            ParkedRow row = new ParkedRow(parkedKey, checkpoint.partition(), entry, entry.attempts(), now, now, 0, null);
+            undoLog.put(entities, parkedKey, known == null ? row : known.retried(entry, now));
         }
-        for (Aside aside : step.parking().parked()) {
-            park(step, aside, now, stored, log);
+        for (Aside parkedEvent : checkpoint.parking().parked()) {
+            park(checkpoint, parkedEvent, now, stored, log);
         }
-        for (Freed freed : step.parking().freed()) {
-            Key key = new Key(step.attachment().no(), freed.entityNo());
-            journal.removeIf(events(key), version -> version <= freed.version());
+        for (Freed freed : checkpoint.parking().freed()) {
+            ParkedKey parkedKey = new ParkedKey(checkpoint.attachment().no(), freed.entityNo());
+            undoLog.removeIf(events(parkedKey), version -> version <= freed.version());
             if (freed.unblocked()) {
-                journal.remove(entities, key);
+                undoLog.remove(entities, parkedKey);
             }
         }
     }
 
-    private void park(Advance step, Aside aside, Instant now, EntityTable stored, LogTable log) {
-        Optional<LogTable.Row> row = log.at(step.attachment().stream(), step.partition(), aside.position());
-        Instant committedAt = row.map(LogTable.Row::committedAt).orElse(now);
-        long tenantSequence = row.map(LogTable.Row::tenantSequence).orElse(0L);
-        stored.event(aside.entityNo(), aside.version())
+    private void park(Advance checkpoint, Aside parkedEvent, Instant now, EntityTable stored, LogTable log) {
+        Optional<LogTable.LogRow> row = log.at(checkpoint.attachment().stream(), checkpoint.partition(), parkedEvent.position());
+        Instant committedAt = row.map(LogTable.LogRow::committedAt).orElse(now);
+        long tenantSequence = row.map(LogTable.LogRow::tenantSequence).orElse(0L);
+        stored.event(parkedEvent.entityNo(), parkedEvent.version())
                 .ifPresent(event -> add(
-                        new Key(step.attachment().no(), aside.entityNo()),
-                        aside.version(),
-                        new LogTable.Row(aside.position(), committedAt, event, tenantSequence, aside.replayed())));
+                        new ParkedKey(checkpoint.attachment().no(), parkedEvent.entityNo()),
+                        parkedEvent.version(),
+                        new LogTable.LogRow(parkedEvent.position(), committedAt, event, tenantSequence, parkedEvent.replayed())));
     }
 
-    private void add(Key key, long version, LogTable.Row row) {
-        LogTable.Row known = events(key).get(version);
+    private void add(ParkedKey parkedKey, long version, LogTable.LogRow row) {
+        LogTable.LogRow known = events(parkedKey).get(version);
         if (known == null) {
-            journal.put(events(key), version, row);
+            undoLog.put(events(parkedKey), version, row);
         } else if (known.position() > row.position()) {
-            journal.put(events(key), version, known.replayed() ? row.asReplayed() : row.asNew());
+            undoLog.put(events(parkedKey), version, known.replayed() ? row.asReplayed() : row.asNew());
         }
     }
 
     /**
      * Clears the replay flag of events parked by the new generation that the old one had parked as first deliveries.
      */
-    void renew(Layout.Attachment copy, Layout.Attachment old) {
-        for (Row row : rows(copy).toList()) {
-            NavigableMap<Long, LogTable.Row> known = events(row.key());
-            events(new Key(old.no(), row.key().entity())).forEach((version, before) -> {
-                LogTable.Row both = known.get(version);
+    void renew(Layout.Attachment generation, Layout.Attachment old) {
+        for (ParkedRow row : rows(generation).toList()) {
+            NavigableMap<Long, LogTable.LogRow> known = events(row.parkedKey());
+            events(new ParkedKey(old.no(), row.parkedKey().entity())).forEach((version, before) -> {
+                LogTable.LogRow both = known.get(version);
                 if (both != null && !before.replayed()) {
-                    journal.put(known, version, both.asNew());
+                    undoLog.put(known, version, both.asNew());
                 }
             });
         }
@@ -143,89 +143,89 @@ final class ParkedTable {
     List<Request> requests(
             Layout.Attachment attachment, int partition, int limit, LongFunction<Optional<EntityRef>> names) {
         return rows(attachment)
-                .filter(row -> row.partition() == partition && row.asked() != null)
+                .filter(row -> row.partition() == partition && row.requestCount() != null)
                 .sorted(Comparator.comparingLong(row -> nth(row)))
                 .limit(limit)
                 .flatMap(row -> request(row, names).stream())
                 .toList();
     }
 
-    private static long nth(Row row) {
-        Asked what = row.asked();
+    private static long nth(ParkedRow row) {
+        PendingRequest what = row.requestCount();
         return what == null ? 0 : what.nth();
     }
 
-    private static Optional<Request> request(Row row, LongFunction<Optional<EntityRef>> names) {
-        Asked what = row.asked();
-        long entity = row.key().entity();
+    private static Optional<Request> request(ParkedRow row, LongFunction<Optional<EntityRef>> names) {
+        PendingRequest what = row.requestCount();
+        long entity = row.parkedKey().entity();
         return what == null
                 ? Optional.empty()
-                : names.apply(entity).map(name -> new Request(entity, name, what.wish(), what.upTo(), row.asks()));
+                : names.apply(entity).map(name -> new Request(entity, name, what.action(), what.upTo(), row.pending()));
     }
 
-    Collection<LogTable.Row> events(Layout.Attachment attachment, long entity) {
-        return events(new Key(attachment.no(), entity)).values();
+    Collection<LogTable.LogRow> events(Layout.Attachment attachment, long entity) {
+        return events(new ParkedKey(attachment.no(), entity)).values();
     }
 
-    Optional<LogTable.Row> event(Layout.Attachment attachment, long entity, long version) {
-        return Optional.ofNullable(events(new Key(attachment.no(), entity)).get(version));
+    Optional<LogTable.LogRow> event(Layout.Attachment attachment, long entity, long version) {
+        return Optional.ofNullable(events(new ParkedKey(attachment.no(), entity)).get(version));
     }
 
     /** Counts a partition's parked events in a position range. */
     long count(Layout.Attachment attachment, int partition, long from, long to) {
         return rows(attachment)
                 .filter(row -> row.partition() == partition)
-                .flatMap(row -> events(row.key()).values().stream())
+                .flatMap(row -> events(row.parkedKey()).values().stream())
                 .filter(event -> event.position() >= from && event.position() < to)
                 .count();
     }
 
     /** Records a request for an entity, or for all entities, and returns the number affected. */
-    long request(Layout.Attachment attachment, Optional<Long> entity, Wish wish) {
-        List<Row> meant = rows(attachment)
-                .filter(row -> entity.isEmpty() || entity.get() == row.key().entity())
-                .sorted(Comparator.comparingLong(row -> row.key().entity()))
+    long request(Layout.Attachment attachment, Optional<Long> entity, Wish action) {
+        List<ParkedRow> selected = rows(attachment)
+                .filter(row -> entity.isEmpty() || entity.get() == row.parkedKey().entity())
+                .sorted(Comparator.comparingLong(row -> row.parkedKey().entity()))
                 .toList();
-        for (Row row : meant) {
-            NavigableMap<Long, LogTable.Row> waiting = events(row.key());
-            long upTo = waiting.isEmpty() ? row.why().version() : waiting.lastKey();
-            journal.put(entities, row.key(), row.asked(new Asked(asked++, wish, upTo)));
+        for (ParkedRow row : selected) {
+            NavigableMap<Long, LogTable.LogRow> waiting = events(row.parkedKey());
+            long upTo = waiting.isEmpty() ? row.cause().version() : waiting.lastKey();
+            undoLog.put(entities, row.parkedKey(), row.asked(new PendingRequest(requestCount++, action, upTo)));
         }
-        return meant.size();
+        return selected.size();
     }
 
     List<ParkedEntity> list(int attachment, int limit, EntityTable stored) {
         return rows(attachment)
-                .sorted(Comparator.comparing(Row::parkedAt)
-                        .thenComparingLong(row -> row.key().entity()))
+                .sorted(Comparator.comparing(ParkedRow::parkedAt)
+                        .thenComparingLong(row -> row.parkedKey().entity()))
                 .limit(limit)
                 .flatMap(row -> listed(row, stored).stream())
                 .toList();
     }
 
-    private Optional<ParkedEntity> listed(Row row, EntityTable stored) {
-        Blocked why = row.why();
-        return stored.event(why.entityNo(), why.version())
+    private Optional<ParkedEntity> listed(ParkedRow row, EntityTable stored) {
+        Blocked cause = row.cause();
+        return stored.event(cause.entityNo(), cause.version())
                 .map(event -> new ParkedEntity(
                         event.entity(),
-                        why.version(),
+                        cause.version(),
                         event.facts().id(),
-                        why.cause(),
+                        cause.cause(),
                         row.attempts(),
                         row.parkedAt(),
                         row.lastTriedAt(),
-                        events(row.key()).size()));
+                        events(row.parkedKey()).size()));
     }
 
-    private Stream<Row> rows(Layout.Attachment attachment) {
+    private Stream<ParkedRow> rows(Layout.Attachment attachment) {
         return rows(attachment.no());
     }
 
-    private Stream<Row> rows(int attachment) {
-        return entities.values().stream().filter(row -> row.key().attachment() == attachment);
+    private Stream<ParkedRow> rows(int attachment) {
+        return entities.values().stream().filter(row -> row.parkedKey().attachment() == attachment);
     }
 
-    private NavigableMap<Long, LogTable.Row> events(Key key) {
-        return events.computeIfAbsent(key, k -> new TreeMap<>());
+    private NavigableMap<Long, LogTable.LogRow> events(ParkedKey parkedKey) {
+        return events.computeIfAbsent(parkedKey, k -> new TreeMap<>());
     }
 }

@@ -3,7 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.spi.Cursors.Earlier;
 import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.testkit.memory.CursorTable.Place;
+import dev.fanout.testkit.memory.CursorTable.CursorKey;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -16,30 +16,30 @@ import java.util.TreeMap;
  */
 final class PredecessorTable {
 
-    private final Map<Place, Map<Integer, Long>> untils = new HashMap<>();
+    private final Map<CursorKey, Map<Integer, Long>> untils = new HashMap<>();
     private final CursorTable cursors;
     private final LayoutTable layout;
-    private final Journal journal;
+    private final UndoLog undoLog;
 
-    PredecessorTable(Journal journal, CursorTable cursors, LayoutTable layout) {
-        this.journal = journal;
+    PredecessorTable(UndoLog undoLog, CursorTable cursors, LayoutTable layout) {
+        this.undoLog = undoLog;
         this.cursors = cursors;
         this.layout = layout;
     }
 
     /** Makes an attachment the successor of {@code before} and of the predecessors that {@code before} still needs. */
     void follow(Attachment before, Attachment attachment, int partition, long head) {
-        Place place = new Place(attachment.no(), partition);
-        Map<Integer, Long> all = new TreeMap<>(of(new Place(before.no(), partition)));
+        CursorKey cursorKey = new CursorKey(attachment.no(), partition);
+        Map<Integer, Long> all = new TreeMap<>(of(new CursorKey(before.no(), partition)));
         all.put(before.no(), head);
-        all.values().removeIf(until -> isPassed(place, until));
+        all.values().removeIf(until -> isPassed(cursorKey, until));
         if (!all.isEmpty()) {
-            journal.put(untils, place, all);
+            undoLog.put(untils, cursorKey, all);
         }
     }
 
-    private boolean isPassed(Place place, long until) {
-        return until <= cursors.cursor(place).position() && !needsRebuild(place.attachment());
+    private boolean isPassed(CursorKey cursorKey, long until) {
+        return until <= cursors.cursor(cursorKey).position() && !needsRebuild(cursorKey.attachment());
     }
 
     private boolean needsRebuild(int attachment) {
@@ -47,15 +47,15 @@ final class PredecessorTable {
                 .anyMatch(child -> child.attachment().no() == attachment && child.needsRebuild());
     }
 
-    private Map<Integer, Long> of(Place place) {
-        return untils.getOrDefault(place, Map.of());
+    private Map<Integer, Long> of(CursorKey cursorKey) {
+        return untils.getOrDefault(cursorKey, Map.of());
     }
 
     Earlier earlier(Attachment attachment, int partition, Collection<Long> entities) {
         long until = 0;
         Map<Long, Long> versions = new HashMap<>();
         for (Map.Entry<Integer, Long> before :
-                of(new Place(attachment.no(), partition)).entrySet()) {
+                of(new CursorKey(attachment.no(), partition)).entrySet()) {
             until = needsRebuild(attachment.no()) ? Long.MAX_VALUE : Math.max(until, before.getValue());
             for (long entity : entities) {
                 cursors.gate(before.getKey(), entity).ifPresent(version -> versions.merge(entity, version, Math::max));
@@ -67,14 +67,14 @@ final class PredecessorTable {
     /** Deletes predecessors that are no longer needed. */
     long sweep() {
         long rows = 0;
-        for (Place place : List.copyOf(untils.keySet())) {
-            Map<Integer, Long> left = new TreeMap<>(of(place));
-            left.values().removeIf(until -> layout.isOver(place.attachment()) || isPassed(place, until));
-            rows += of(place).size() - left.size();
+        for (CursorKey cursorKey : List.copyOf(untils.keySet())) {
+            Map<Integer, Long> left = new TreeMap<>(of(cursorKey));
+            left.values().removeIf(until -> layout.hasEnded(cursorKey.attachment()) || isPassed(cursorKey, until));
+            rows += of(cursorKey).size() - left.size();
             if (left.isEmpty()) {
-                journal.remove(untils, place);
-            } else if (!left.equals(of(place))) {
-                journal.put(untils, place, left);
+                undoLog.remove(untils, cursorKey);
+            } else if (!left.equals(of(cursorKey))) {
+                undoLog.put(untils, cursorKey, left);
             }
         }
         return rows;

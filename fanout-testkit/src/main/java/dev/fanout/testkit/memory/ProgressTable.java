@@ -4,7 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Status;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Distances.Failed;
-import dev.fanout.testkit.memory.CursorTable.Place;
+import dev.fanout.testkit.memory.CursorTable.CursorKey;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
@@ -14,44 +14,44 @@ import java.util.function.IntPredicate;
 /** Records the latest relay polls, cursor advances and failures. */
 final class ProgressTable {
 
-    private final Map<Integer, Instant> looks = new HashMap<>();
-    private final Map<Place, Instant> advances = new HashMap<>();
-    private final Map<Place, Status.Failure> failures = new HashMap<>();
-    private final Journal journal;
+    private final Map<Integer, Instant> polls = new HashMap<>();
+    private final Map<CursorKey, Instant> advances = new HashMap<>();
+    private final Map<CursorKey, Status.Failure> failures = new HashMap<>();
+    private final UndoLog undoLog;
 
-    ProgressTable(Journal journal) {
-        this.journal = journal;
+    ProgressTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
     }
 
     /** Records a relay poll as a liveness signal, without journaling it. */
-    void looked(int lane, Instant now) {
-        looks.put(lane, now);
+    void polled(int lane, Instant now) {
+        polls.put(lane, now);
     }
 
-    Optional<Instant> looked(int lane) {
-        return Optional.ofNullable(looks.get(lane));
+    Optional<Instant> polled(int lane) {
+        return Optional.ofNullable(polls.get(lane));
     }
 
-    void advanced(Advance step, Instant now) {
-        journal.put(advances, new Place(step.attachment().no(), step.partition()), now);
+    void advanced(Advance checkpoint, Instant now) {
+        undoLog.put(advances, new CursorKey(checkpoint.attachment().no(), checkpoint.partition()), now);
     }
 
-    Optional<Instant> advanced(Place place) {
-        return Optional.ofNullable(advances.get(place));
+    Optional<Instant> advanced(CursorKey cursorKey) {
+        return Optional.ofNullable(advances.get(cursorKey));
     }
 
     void failed(Failed failed, Instant now) {
-        journal.put(
-                failures, new Place(failed.attachment(), failed.partition()), new Status.Failure(now, failed.cause()));
+        undoLog.put(
+                failures, new CursorKey(failed.attachment(), failed.partition()), new Status.Failure(now, failed.cause()));
     }
 
-    Optional<Status.Failure> failure(Place place) {
-        return Optional.ofNullable(failures.get(place));
+    Optional<Status.Failure> failure(CursorKey cursorKey) {
+        return Optional.ofNullable(failures.get(cursorKey));
     }
 
     /** Deletes the rows of ended attachments. */
-    void sweep(IntPredicate over) {
-        journal.removeIf(advances, place -> over.test(place.attachment()));
-        journal.removeIf(failures, place -> over.test(place.attachment()));
+    void sweep(IntPredicate ended) {
+        undoLog.removeIf(advances, cursorKey -> ended.test(cursorKey.attachment()));
+        undoLog.removeIf(failures, cursorKey -> ended.test(cursorKey.attachment()));
     }
 }

@@ -31,30 +31,30 @@ import java.util.stream.Stream;
 /** Stores queue instances, their items, their delivery records and their catch-up state. */
 final class QueueTable {
 
-    private final Map<Long, Row> instances = new TreeMap<>();
-    private final Map<Long, NavigableMap<Long, Waiting>> items = new HashMap<>();
-    private final NavigableMap<Delivered, Place> delivered = new TreeMap<>();
-    private final Map<Late, Behind> behind = new TreeMap<>(Comparator.comparingInt(Late::attachment)
-            .thenComparing(Late::partition)
-            .thenComparing(Late::instance));
+    private final Map<Long, InstanceRow> instances = new TreeMap<>();
+    private final Map<Long, NavigableMap<Long, QueuedItem>> items = new HashMap<>();
+    private final NavigableMap<DeliveryKey, ItemPosition> delivered = new TreeMap<>();
+    private final Map<CatchUpKey, Behind> behind = new TreeMap<>(Comparator.comparingInt(CatchUpKey::attachment)
+            .thenComparing(CatchUpKey::partition)
+            .thenComparing(CatchUpKey::instance));
     private final Map<Long, Long> lost = new HashMap<>();
     private final Map<Long, Long> discarded = new HashMap<>();
     final BlockTable blocks;
-    private final Journal journal;
+    private final UndoLog undoLog;
     private final Sequence numbers;
     private final Sequence changes;
     private final Sequence itemNumbers;
 
-    QueueTable(Journal journal) {
-        this.journal = journal;
-        this.blocks = new BlockTable(journal);
-        this.numbers = journal.sequence(1, Journal.AHEAD);
-        this.changes = journal.sequence(1, Journal.AHEAD);
-        this.itemNumbers = journal.sequence(1, Journal.AHEAD);
+    QueueTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
+        this.blocks = new BlockTable(undoLog);
+        this.numbers = undoLog.sequence(1, UndoLog.AHEAD);
+        this.changes = undoLog.sequence(1, UndoLog.AHEAD);
+        this.itemNumbers = undoLog.sequence(1, UndoLog.AHEAD);
     }
 
     /** An instance. */
-    record Row(long no, long change, String queue, boolean removed, boolean late, Registration registration) {
+    record InstanceRow(long no, long change, String queue, boolean removed, boolean late, Registration registration) {
 
         InstanceSpec spec() {
             return registration.spec();
@@ -69,12 +69,12 @@ final class QueueTable {
     }
 
     /** An event that waits for an instance. */
-    record Waiting(long no, long instance, long entityNo, long version, Instant since) {}
+    record QueuedItem(long no, long instance, long entityNo, long version, Instant since) {}
 
-    private record Delivered(long instance, long entityNo, long version) implements Comparable<Delivered> {
+    private record DeliveryKey(long instance, long entityNo, long version) implements Comparable<DeliveryKey> {
 
         @Override
-        public int compareTo(Delivered other) {
+        public int compareTo(DeliveryKey other) {
             if (instance != other.instance) {
                 return Long.compare(instance, other.instance);
             }
@@ -83,59 +83,59 @@ final class QueueTable {
                     : Long.compare(entityNo, other.entityNo);
         }
 
-        boolean isOfSameLine(Delivered other) {
+        boolean isOfSameQueue(DeliveryKey other) {
             return instance == other.instance && entityNo == other.entityNo;
         }
     }
 
-    private record Place(StreamPartition partition, long position) {}
+    private record ItemPosition(StreamPartition partition, long position) {}
 
-    private record Late(int attachment, int partition, long instance) {}
+    private record CatchUpKey(int attachment, int partition, long instance) {}
 
-    Stream<Row> instances() {
+    Stream<InstanceRow> instances() {
         return instances.values().stream();
     }
 
-    Stream<Row> instances(String queue) {
-        return instances().filter(row -> row.queue().equals(queue));
+    Stream<InstanceRow> instances(String queue) {
+        return instances().filter(instanceRow -> instanceRow.queue().equals(queue));
     }
 
     /** Returns the partitions in which instances need to catch up. */
-    Stream<Leases.Asked> asked() {
+    Stream<Leases.Asked> partitionsToCatchUp() {
         return behind.entrySet().stream()
-                .filter(one -> one.getValue().state() == State.CATCHING_UP)
-                .map(one ->
-                        new Leases.Asked(one.getKey().attachment(), one.getKey().partition()));
+                .filter(entry -> entry.getValue().state() == State.CATCHING_UP)
+                .map(entry ->
+                        new Leases.Asked(entry.getKey().attachment(), entry.getKey().partition()));
     }
 
-    Optional<Row> find(String queue, String tenant, String id) {
+    Optional<InstanceRow> find(String queue, String tenant, String id) {
         return instances.values().stream()
-                .filter(row -> row.is(queue, tenant, id))
+                .filter(instanceRow -> instanceRow.is(queue, tenant, id))
                 .findFirst();
     }
 
     /** Stores an instance, keeping its number if it already exists. */
-    Row put(String queue, Registration registration) {
-        Optional<Row> known =
+    InstanceRow put(String queue, Registration registration) {
+        Optional<InstanceRow> known =
                 find(queue, registration.spec().tenant(), registration.spec().id());
-        long no = known.map(Row::no).orElseGet(numbers::next);
-        boolean late = known.map(Row::late).orElse(!(registration.spec().start() instanceof Start.Tail));
-        Row row = new Row(no, changes.next(), queue, false, late, registration);
-        journal.put(instances, no, row);
-        return row;
+        long no = known.map(InstanceRow::no).orElseGet(numbers::next);
+        boolean late = known.map(InstanceRow::late).orElse(!(registration.spec().start() instanceof Start.Tail));
+        InstanceRow instanceRow = new InstanceRow(no, changes.next(), queue, false, late, registration);
+        undoLog.put(instances, no, instanceRow);
+        return instanceRow;
     }
 
-    void remove(Row row) {
-        journal.put(
+    void remove(InstanceRow instanceRow) {
+        undoLog.put(
                 instances,
-                row.no(),
-                new Row(row.no(), changes.next(), row.queue(), true, row.late(), row.registration()));
+                instanceRow.no(),
+                new InstanceRow(instanceRow.no(), changes.next(), instanceRow.queue(), true, instanceRow.late(), instanceRow.registration()));
     }
 
     /** Updates an instance after an entity is unparked for it. */
     void unparked(long instance, long events) {
-        journal.put(discarded, instance, discarded(instance) + events);
-        instance(instance).ifPresent(row -> put(row.queue(), row.registration()));
+        undoLog.put(discarded, instance, discarded(instance) + events);
+        instance(instance).ifPresent(instanceRow -> put(instanceRow.queue(), instanceRow.registration()));
     }
 
     long lost(long instance) {
@@ -146,106 +146,106 @@ final class QueueTable {
         return discarded.getOrDefault(instance, 0L);
     }
 
-    void fallBehind(int attachment, int partition, Behind one) {
-        journal.put(behind, new Late(attachment, partition, one.instance()), one);
+    void fallBehind(int attachment, int partition, Behind entry) {
+        undoLog.put(behind, new CatchUpKey(attachment, partition, entry.instance()), entry);
     }
 
     List<Behind> behind(int attachment, int partition) {
         return behind.entrySet().stream()
-                .filter(one ->
-                        one.getKey().attachment() == attachment && one.getKey().partition() == partition)
+                .filter(entry ->
+                        entry.getKey().attachment() == attachment && entry.getKey().partition() == partition)
                 .map(Map.Entry::getValue)
                 .toList();
     }
 
     Stream<Behind> behind(long instance) {
-        return behind.values().stream().filter(one -> one.instance() == instance);
+        return behind.values().stream().filter(entry -> entry.instance() == instance);
     }
 
     /** Returns an instance's queued items, by number. */
-    NavigableMap<Long, Waiting> items(long instance) {
+    NavigableMap<Long, QueuedItem> items(long instance) {
         return Collections.unmodifiableNavigableMap(items.getOrDefault(instance, Collections.emptyNavigableMap()));
     }
 
-    Optional<Row> instance(long no) {
-        return Optional.ofNullable(instances.get(no)).filter(row -> !row.removed());
+    Optional<InstanceRow> instance(long no) {
+        return Optional.ofNullable(instances.get(no)).filter(instanceRow -> !instanceRow.removed());
     }
 
     /** Removes an item from its instance queue, if present. */
-    Optional<Waiting> take(long instance, long no) {
-        Map<Long, Waiting> line = items.getOrDefault(instance, Collections.emptyNavigableMap());
-        Optional<Waiting> item = Optional.ofNullable(line.get(no));
-        item.ifPresent(one -> journal.remove(line, no));
+    Optional<QueuedItem> take(long instance, long no) {
+        Map<Long, QueuedItem> queued = items.getOrDefault(instance, Collections.emptyNavigableMap());
+        Optional<QueuedItem> item = Optional.ofNullable(queued.get(no));
+        item.ifPresent(entry -> undoLog.remove(queued, no));
         return item;
     }
 
     /** Enqueues the items of a checkpoint. */
-    void advance(Advance step, Instant now, EntityTable entities, LogTable log) {
-        StreamPartition at = new StreamPartition(step.attachment().stream(), step.partition());
-        int attachment = step.attachment().no();
-        step.enqueued().items().forEach(item -> add(at, item, now));
-        step.enqueued().behind().forEach(one -> fallBehind(attachment, step.partition(), one));
-        step.enqueued()
+    void advance(Advance checkpoint, Instant now, EntityTable entities, LogTable log) {
+        StreamPartition at = new StreamPartition(checkpoint.attachment().stream(), checkpoint.partition());
+        int attachment = checkpoint.attachment().no();
+        checkpoint.enqueued().items().forEach(item -> add(at, item, now));
+        checkpoint.enqueued().behind().forEach(entry -> fallBehind(attachment, checkpoint.partition(), entry));
+        checkpoint.enqueued()
                 .joined()
-                .forEach(instance -> journal.remove(behind, new Late(attachment, step.partition(), instance)));
-        step.enqueued().lost().forEach((instance, records) -> journal.put(lost, instance, lost(instance) + records));
-        Blocks.Changes changed = step.enqueued().blocks();
+                .forEach(instance -> undoLog.remove(behind, new CatchUpKey(attachment, checkpoint.partition(), instance)));
+        checkpoint.enqueued().lost().forEach((instance, records) -> undoLog.put(lost, instance, lost(instance) + records));
+        Blocks.Changes changed = checkpoint.enqueued().blocks();
         changed.blocks().stream()
-                .filter(one -> instance(one.instance()).isPresent())
-                .forEach(one -> blocks.put(one, at.partition(), now));
+                .filter(entry -> instance(entry.instance()).isPresent())
+                .forEach(entry -> blocks.put(entry, at.partition(), now));
         changed.undecided().forEach(item -> keep(at, item, entities, log));
         changed.decided().forEach(blocks::remove);
     }
 
     /** The tenant sequence of an item's event; 0 if the stream has none or the record is gone. */
     long tenantSequence(Claim item, LogTable log) {
-        return Optional.ofNullable(delivered.get(new Delivered(item.line(), item.entityNo(), item.version())))
+        return Optional.ofNullable(delivered.get(new DeliveryKey(item.line(), item.entityNo(), item.version())))
                 .flatMap(at -> log.at(at.partition().stream(), at.partition().partition(), at.position()))
-                .map(LogTable.Row::tenantSequence)
+                .map(LogTable.LogRow::tenantSequence)
                 .orElse(0L);
     }
 
     private void keep(StreamPartition at, Item item, EntityTable entities, LogTable log) {
         if (instance(item.instance()).isPresent()
-                && isNewer(new Delivered(item.instance(), item.entityNo(), item.version()))) {
+                && isNewer(new DeliveryKey(item.instance(), item.entityNo(), item.version()))) {
             long number = log.at(at.stream(), at.partition(), item.position())
-                    .map(LogTable.Row::tenantSequence)
+                    .map(LogTable.LogRow::tenantSequence)
                     .orElse(0L);
             entities.event(item.entityNo(), item.version())
                     .ifPresent(event -> blocks.add(
-                            item.instance(), new LogTable.Row(item.position(), Instant.EPOCH, event, number)));
+                            item.instance(), new LogTable.LogRow(item.position(), Instant.EPOCH, event, number)));
         }
     }
 
     private void add(StreamPartition at, Item item, Instant now) {
-        Row instance = instances.get(item.instance());
-        Delivered event = new Delivered(item.instance(), item.entityNo(), item.version());
+        InstanceRow instance = instances.get(item.instance());
+        DeliveryKey event = new DeliveryKey(item.instance(), item.entityNo(), item.version());
         if (instance != null && !instance.removed() && isNewer(event)) {
-            journal.put(delivered, event, new Place(at, item.position()));
+            undoLog.put(delivered, event, new ItemPosition(at, item.position()));
             long no = itemNumbers.next();
-            journal.put(
-                    items.computeIfAbsent(item.instance(), one -> new TreeMap<>()),
+            undoLog.put(
+                    items.computeIfAbsent(item.instance(), entry -> new TreeMap<>()),
                     no,
-                    new Waiting(no, item.instance(), item.entityNo(), item.version(), now));
+                    new QueuedItem(no, item.instance(), item.entityNo(), item.version(), now));
         }
     }
 
     /** Returns whether neither this event nor a later version of its entity was ever enqueued for the instance. */
-    private boolean isNewer(Delivered event) {
-        Delivered next = delivered.ceilingKey(event);
-        return next == null || !next.isOfSameLine(event);
+    private boolean isNewer(DeliveryKey event) {
+        DeliveryKey next = delivered.ceilingKey(event);
+        return next == null || !next.isOfSameQueue(event);
     }
 
     /**
      * Deletes the items of removed instances and the catch-up positions of ended attachments. The queue's owner deletes
      * a removed instance's own position, because some nodes may not have seen the removal yet.
      */
-    long sweep(IntPredicate over) {
+    long sweep(IntPredicate ended) {
         LongPredicate removed = instance -> instance(instance).isEmpty();
-        long rows = journal.removeIf(behind, one -> over.test(one.attachment()));
-        for (Map.Entry<Long, NavigableMap<Long, Waiting>> line : items.entrySet()) {
-            if (removed.test(line.getKey())) {
-                rows += journal.removeIf(line.getValue(), item -> true);
+        long rows = undoLog.removeIf(behind, entry -> ended.test(entry.attachment()));
+        for (Map.Entry<Long, NavigableMap<Long, QueuedItem>> queued : items.entrySet()) {
+            if (removed.test(queued.getKey())) {
+                rows += undoLog.removeIf(queued.getValue(), item -> true);
             }
         }
         return rows;
@@ -254,33 +254,33 @@ final class QueueTable {
     /**
      * Deletes the instance queues of a deleted stream: first the items, then the delivery records, then the instances.
      */
-    long remove(Set<Long> lines, int limit) {
+    long remove(Set<Long> instanceNos, int limit) {
         long rows = 0;
-        for (long line : lines) {
-            Map<Long, Waiting> waiting = items.getOrDefault(line, Collections.emptyNavigableMap());
-            rows += journal.removeIf(waiting, item -> true, (int) (limit - rows));
+        for (long queued : instanceNos) {
+            Map<Long, QueuedItem> waiting = items.getOrDefault(queued, Collections.emptyNavigableMap());
+            rows += undoLog.removeIf(waiting, item -> true, (int) (limit - rows));
         }
-        rows = rows > 0 ? rows : journal.removeIf(delivered, one -> lines.contains(one.instance()), limit);
+        rows = rows > 0 ? rows : undoLog.removeIf(delivered, entry -> instanceNos.contains(entry.instance()), limit);
         if (rows > 0) {
             return rows;
         }
-        journal.removeIf(behind, one -> lines.contains(one.instance()));
-        blocks.remove(lines);
-        return journal.removeIf(instances, lines::contains, limit);
+        undoLog.removeIf(behind, entry -> instanceNos.contains(entry.instance()));
+        blocks.remove(instanceNos);
+        return undoLog.removeIf(instances, instanceNos::contains, limit);
     }
 
     /**
      * Deletes the delivery records of deleted log records, except for parked events (tested by entity and version).
      */
     void prune(StreamPartition partition, long first, BiPredicate<Long, Long> parked) {
-        List<Delivered> gone = new ArrayList<>();
-        delivered.forEach((event, place) -> {
-            if (place.position() < first
-                    && place.partition().equals(partition)
+        List<DeliveryKey> deleted = new ArrayList<>();
+        delivered.forEach((event, itemPosition) -> {
+            if (itemPosition.position() < first
+                    && itemPosition.partition().equals(partition)
                     && !parked.test(event.entityNo(), event.version())) {
-                gone.add(event);
+                deleted.add(event);
             }
         });
-        gone.forEach(event -> journal.remove(delivered, event));
+        deleted.forEach(event -> undoLog.remove(delivered, event));
     }
 }

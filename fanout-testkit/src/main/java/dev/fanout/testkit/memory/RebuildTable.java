@@ -18,24 +18,24 @@ import java.util.function.UnaryOperator;
 /** Stores each child's latest rebuild and its progress per partition. */
 final class RebuildTable {
 
-    private final Map<String, Run> runs = new TreeMap<>();
+    private final Map<String, RebuildRow> runs = new TreeMap<>();
     private final Map<Integer, Instant> pruned = new HashMap<>();
     private final Map<Integer, Beginning> beginnings = new HashMap<>();
-    private final Map<At, Place> places = new HashMap<>();
-    private final Journal journal;
+    private final Map<ProgressKey, Place> places = new HashMap<>();
+    private final UndoLog undoLog;
     private final Sequence numbers;
 
-    RebuildTable(Journal journal) {
-        this.journal = journal;
-        this.numbers = journal.sequence(1, Journal.AHEAD);
+    RebuildTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
+        this.numbers = undoLog.sequence(1, UndoLog.AHEAD);
     }
 
-    private record At(int rebuild, int partition) {}
+    private record ProgressKey(int rebuild, int partition) {}
 
     /** A rebuild, with the highest generation that the child's store has had and the data for its report. */
-    record Run(
+    record RebuildRow(
             Rebuilding rebuild,
-            int copies,
+            int maxGeneration,
             long total,
             int incarnation,
             Instant began,
@@ -43,7 +43,7 @@ final class RebuildTable {
             Optional<String> cause,
             boolean cancelled) {
 
-        Run in(State state, int generation, Instant now) {
+        RebuildRow in(State state, int generation, Instant now) {
             Rebuilding after = new Rebuilding(
                     rebuild.no(),
                     rebuild.child(),
@@ -57,9 +57,9 @@ final class RebuildTable {
                     ? rebuild.form() != Form.DRILL
                     : state != State.DROPPING && state != State.CANCELLED;
             Optional<String> left = overcome ? Optional.empty() : cause;
-            return new Run(
+            return new RebuildRow(
                     after,
-                    copies,
+                    maxGeneration,
                     total,
                     incarnation,
                     began,
@@ -68,17 +68,17 @@ final class RebuildTable {
                     cancelled);
         }
 
-        Run cancel() {
-            return new Run(rebuild, copies, total, incarnation, began, ended, cause, true);
+        RebuildRow cancel() {
+            return new RebuildRow(rebuild, maxGeneration, total, incarnation, began, ended, cause, true);
         }
 
-        Run because(Optional<String> why) {
-            return new Run(rebuild, copies, total, incarnation, began, ended, why, cancelled);
+        RebuildRow withCause(Optional<String> reason) {
+            return new RebuildRow(rebuild, maxGeneration, total, incarnation, began, ended, reason, cancelled);
         }
     }
 
-    void began(int attachment, Beginning how) {
-        journal.put(beginnings, attachment, how);
+    void began(int attachment, Beginning update) {
+        undoLog.put(beginnings, attachment, update);
     }
 
     Optional<Beginning> beginning(int attachment) {
@@ -87,7 +87,7 @@ final class RebuildTable {
 
     void pruned(int stream, Instant before) {
         Instant known = pruned.getOrDefault(stream, before);
-        journal.put(pruned, stream, known.isAfter(before) ? known : before);
+        undoLog.put(pruned, stream, known.isAfter(before) ? known : before);
     }
 
     Map<Integer, Instant> pruned() {
@@ -99,14 +99,14 @@ final class RebuildTable {
     }
 
     /** Stores a rebuild, replacing the child's previous one. */
-    void add(Run run) {
-        find(run.rebuild().child())
-                .ifPresent(last -> journal.removeIf(
-                        places, at -> at.rebuild() == last.rebuild().no()));
-        journal.put(runs, run.rebuild().child(), run);
+    void add(RebuildRow rebuildRow) {
+        find(rebuildRow.rebuild().child())
+                .ifPresent(last -> undoLog.removeIf(
+                        places, progressKey -> progressKey.rebuild() == last.rebuild().no()));
+        undoLog.put(runs, rebuildRow.rebuild().child(), rebuildRow);
     }
 
-    Optional<Run> find(String child) {
+    Optional<RebuildRow> find(String child) {
         return Optional.ofNullable(runs.get(child));
     }
 
@@ -114,9 +114,9 @@ final class RebuildTable {
      * Returns whether resetting a store for a rebuild lost nothing. While the lease is held, no other node can have
      * advanced that rebuild.
      */
-    boolean isYetToFill(Attachment child, Rebuilding emptied, boolean owned) {
+    boolean isBackfillPending(Attachment child, Rebuilding emptied, boolean owned) {
         return find(child.child())
-                .map(Run::rebuild)
+                .map(RebuildRow::rebuild)
                 .filter(last -> last.attachment() == child.no() && last.form() == Form.IN_PLACE)
                 .filter(last -> last.state() == State.EMPTYING
                         || last.state() == State.CANCELLED
@@ -125,32 +125,32 @@ final class RebuildTable {
     }
 
     /** Returns the rebuild that still has to backfill a partition. */
-    Optional<Run> filling(Attachment attachment, int partition) {
+    Optional<RebuildRow> backfilling(Attachment attachment, int partition) {
         return runs.values().stream()
-                .filter(run -> run.rebuild().attachment() == attachment.no())
-                .filter(run ->
-                        run.rebuild().state() == State.EMPTYING || run.rebuild().state() == State.FILLING)
-                .filter(run -> !place(run.rebuild().no(), partition).through())
+                .filter(rebuildRow -> rebuildRow.rebuild().attachment() == attachment.no())
+                .filter(rebuildRow ->
+                        rebuildRow.rebuild().state() == State.EMPTYING || rebuildRow.rebuild().state() == State.FILLING)
+                .filter(rebuildRow -> !place(rebuildRow.rebuild().no(), partition).through())
                 .findFirst();
     }
 
     List<Rebuilding> running() {
         return runs.values().stream()
-                .map(Run::rebuild)
+                .map(RebuildRow::rebuild)
                 .filter(rebuild -> !rebuild.state().isOver())
                 .toList();
     }
 
-    void change(String child, UnaryOperator<Run> change) {
-        find(child).ifPresent(run -> journal.put(runs, child, change.apply(run)));
+    void change(String child, UnaryOperator<RebuildRow> change) {
+        find(child).ifPresent(rebuildRow -> undoLog.put(runs, child, change.apply(rebuildRow)));
     }
 
     Place place(int rebuild, int partition) {
-        return places.getOrDefault(new At(rebuild, partition), Place.START);
+        return places.getOrDefault(new ProgressKey(rebuild, partition), Place.START);
     }
 
     void move(int rebuild, int partition, Place to) {
-        journal.put(places, new At(rebuild, partition), to);
+        undoLog.put(places, new ProgressKey(rebuild, partition), to);
     }
 
     List<Place> places(int rebuild) {

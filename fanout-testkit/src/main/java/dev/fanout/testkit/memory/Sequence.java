@@ -7,13 +7,13 @@ package dev.fanout.testkit.memory;
  */
 final class Sequence {
 
-    private final Journal journal;
+    private final UndoLog undoLog;
     private final int ahead;
     private long last;
     private long written;
 
-    Sequence(Journal journal, long first, int ahead) {
-        this.journal = journal;
+    Sequence(UndoLog undoLog, long first, int ahead) {
+        this.undoLog = undoLog;
         this.ahead = ahead;
         this.last = first - 1;
         this.written = last;
@@ -23,7 +23,7 @@ final class Sequence {
         if (last == written) {
             long before = written;
             written += ahead;
-            journal.drew(() -> written = before);
+            undoLog.allocated(() -> written = before);
         }
         return ++last;
     }

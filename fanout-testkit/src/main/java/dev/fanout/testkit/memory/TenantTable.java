@@ -15,55 +15,55 @@ import java.util.stream.Stream;
  */
 final class TenantTable {
 
-    private final Map<Key, NavigableMap<Long, LogTable.Row>> tenants = new HashMap<>();
-    private final Journal journal;
+    private final Map<TenantKey, NavigableMap<Long, LogTable.LogRow>> tenants = new HashMap<>();
+    private final UndoLog undoLog;
 
-    TenantTable(Journal journal) {
-        this.journal = journal;
+    TenantTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
     }
 
-    private record Key(int stream, String tenant) {}
+    private record TenantKey(int stream, String tenant) {}
 
     /** Assigns the tenant's next sequence number to an event. */
     long add(int stream, EventRow event) {
-        NavigableMap<Long, LogTable.Row> rows =
-                rows(new Key(stream, event.entity().tenant()));
+        NavigableMap<Long, LogTable.LogRow> rows =
+                rows(new TenantKey(stream, event.entity().tenant()));
         long number = rows.isEmpty() ? 1 : rows.lastKey() + 1;
-        journal.put(rows, number, new LogTable.Row(0, Instant.EPOCH, event, number));
+        undoLog.put(rows, number, new LogTable.LogRow(0, Instant.EPOCH, event, number));
         return number;
     }
 
     /** Returns a tenant's events after a sequence number. */
-    Collection<LogTable.Row> after(int stream, String tenant, long number) {
-        return rows(new Key(stream, tenant)).tailMap(number, false).values();
+    Collection<LogTable.LogRow> after(int stream, String tenant, long number) {
+        return rows(new TenantKey(stream, tenant)).tailMap(number, false).values();
     }
 
     /** Deletes an expired record and its tenant's earlier records. Always keeps the tenant's last record. */
-    void remove(int stream, LogTable.Row record) {
-        NavigableMap<Long, LogTable.Row> rows =
-                rows(new Key(stream, record.event().entity().tenant()));
+    void remove(int stream, LogTable.LogRow record) {
+        NavigableMap<Long, LogTable.LogRow> rows =
+                rows(new TenantKey(stream, record.event().entity().tenant()));
         long last = rows.isEmpty() ? 0 : rows.lastKey();
-        journal.removeIf(rows, number -> number <= record.tenantSequence() && number < last);
+        undoLog.removeIf(rows, number -> number <= record.tenantSequence() && number < last);
     }
 
     Stream<EventRow> events() {
-        return tenants.values().stream().flatMap(rows -> rows.values().stream()).map(LogTable.Row::event);
+        return tenants.values().stream().flatMap(rows -> rows.values().stream()).map(LogTable.LogRow::event);
     }
 
     /** Deletes a stream's rows. */
     long remove(int stream, int limit) {
         long removed = 0;
-        for (Map.Entry<Key, NavigableMap<Long, LogTable.Row>> entry : tenants.entrySet()) {
+        for (Map.Entry<TenantKey, NavigableMap<Long, LogTable.LogRow>> entry : tenants.entrySet()) {
             while (entry.getKey().stream() == stream
                     && removed < limit
                     && !entry.getValue().isEmpty()) {
-                removed += journal.remove(entry.getValue(), entry.getValue().firstKey());
+                removed += undoLog.remove(entry.getValue(), entry.getValue().firstKey());
             }
         }
         return removed;
     }
 
-    private NavigableMap<Long, LogTable.Row> rows(Key key) {
-        return tenants.computeIfAbsent(key, k -> new TreeMap<>());
+    private NavigableMap<Long, LogTable.LogRow> rows(TenantKey tenantKey) {
+        return tenants.computeIfAbsent(tenantKey, k -> new TreeMap<>());
     }
 }

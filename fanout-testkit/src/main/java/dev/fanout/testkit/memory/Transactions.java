@@ -22,7 +22,7 @@ final class Transactions {
 
     Transactions(MemoryDatabase database) {
         this.database = database;
-        this.ids = database.journal.sequence(FIRST_ID, 1);
+        this.ids = database.undoLog.sequence(FIRST_ID, 1);
     }
 
     MemoryTransaction begin(boolean waits) {

@@ -25,6 +25,6 @@ enum UnopenedCodec implements Codec {
     }
 
     private static CodecException none() {
-        return new CodecException("no codec is known before the store has been opened; read json() instead", null);
+        return new CodecException("no codec is available until the store is opened; read json() instead", null);
     }
 }

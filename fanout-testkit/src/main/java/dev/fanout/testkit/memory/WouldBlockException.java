@@ -13,6 +13,6 @@ public final class WouldBlockException extends FanoutException {
     private static final long serialVersionUID = 1L;
 
     WouldBlockException(Object row, MemoryTransaction holder) {
-        super("lock on " + row + " is held by transaction " + holder + "; try again when that has ended");
+        super("lock on " + row + " is held by transaction " + holder + "; retry after that transaction has ended");
     }
 }

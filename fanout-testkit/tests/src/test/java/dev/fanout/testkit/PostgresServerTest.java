@@ -71,7 +71,7 @@ class PostgresServerTest {
         try (DatabaseTemplate template = server.template(PostgresServerTest::migrate);
                 TestDatabase one = template.newDatabase()) {
             one.execute("INSERT INTO t VALUES (1); CREATE TABLE u ()");
-            assertThatThrownBy(server.database(one.name())::reset).hasMessageContaining("not made here");
+            assertThatThrownBy(server.database(one.name())::reset).hasMessageContaining("cannot be reset");
             assertThat(one.number("SELECT count(*) FROM t")).isEqualTo(1);
 
             one.reset();

@@ -126,7 +126,7 @@ class MemoryFaultsTest {
 
     @Test
     void numbers_that_nothing_on_the_disk_has_shown_come_again() {
-        Sequence sequence = database.journal.sequence(1, 2);
+        Sequence sequence = database.undoLog.sequence(1, 2);
         sequence.next();
         database.flush();
         assertThat(List.of(sequence.next(), sequence.next(), sequence.next())).containsExactly(2L, 3L, 4L);

@@ -15,25 +15,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks listening nodes and lane holders, and routes notifications. */
-final class Switchboard {
+final class NotificationBus {
 
     private final Set<MemoryWakes> listening = new LinkedHashSet<>();
     private final Map<Integer, MemoryWakes> lanes = new HashMap<>();
     private final List<Notification> pending = new ArrayList<>();
-    private Supplier<List<Duration>> arrivals = () -> List.of(Duration.ZERO);
+    private Supplier<List<Duration>> deliveryDelays = () -> List.of(Duration.ZERO);
 
     /** A notification sent on commit to every node other than {@code except}. */
-    private record Notification(@Nullable MemoryWakes except, Consumer<Wakes.Hearer> what) {}
+    private record Notification(@Nullable MemoryWakes except, Consumer<Wakes.Hearer> callback) {}
 
-    void arrivals(Supplier<List<Duration>> decided) {
-        arrivals = decided;
+    void deliveryDelays(Supplier<List<Duration>> delays) {
+        deliveryDelays = delays;
     }
 
     boolean hasPending() {
         return !pending.isEmpty();
     }
 
-    void forget() {
+    void discardPending() {
         pending.clear();
     }
 
@@ -45,7 +45,7 @@ final class Switchboard {
     private void send(Notification notification) {
         listening.stream()
                 .filter(node -> node != notification.except())
-                .forEach(node -> arrivals.get().forEach(after -> node.hear(after, notification.what())));
+                .forEach(node -> deliveryDelays.get().forEach(after -> node.receive(after, notification.callback())));
     }
 
     void crash() {
@@ -63,62 +63,62 @@ final class Switchboard {
 
     void leave(MemoryWakes node) {
         listening.remove(node);
-        letGo(node);
+        releaseLanes(node);
     }
 
-    void letGo(MemoryWakes node) {
+    void releaseLanes(MemoryWakes node) {
         lanes.values().removeIf(holder -> holder == node);
     }
 
-    boolean listens(MemoryWakes node) {
+    boolean isListening(MemoryWakes node) {
         return listening.contains(node);
     }
 
-    boolean held(int lane) {
+    boolean isLocked(int lane) {
         return lanes.containsKey(lane);
     }
 
-    boolean hold(MemoryWakes node, int lane) {
-        return listens(node) && (lanes.putIfAbsent(lane, node) == null || lanes.get(lane) == node);
+    boolean lock(MemoryWakes node, int lane) {
+        return isListening(node) && (lanes.putIfAbsent(lane, node) == null || lanes.get(lane) == node);
     }
 
-    boolean letGo(MemoryWakes node, int lane) {
+    boolean releaseLanes(MemoryWakes node, int lane) {
         return lanes.remove(lane, node);
     }
 
     void appended(int lane) {
-        tell(null, hearer -> hearer.appended(lane));
+        enqueue(null, hearer -> hearer.appended(lane));
     }
 
-    boolean asleep(int lane, WakeMode mode) {
-        return mode == WakeMode.ALWAYS || (mode == WakeMode.ADAPTIVE && !held(lane));
+    boolean needsWake(int lane, WakeMode mode) {
+        return mode == WakeMode.ALWAYS || (mode == WakeMode.ADAPTIVE && !isLocked(lane));
     }
 
-    void asked() {
-        tell(null, Wakes.Hearer::asked);
+    void requested() {
+        enqueue(null, Wakes.Hearer::asked);
     }
 
-    void published(MemoryWakes by) {
-        tell(by, Wakes.Hearer::published);
+    void published(MemoryWakes sender) {
+        enqueue(sender, Wakes.Hearer::published);
     }
 
     void changed() {
-        tell(null, Wakes.Hearer::released);
+        enqueue(null, Wakes.Hearer::released);
     }
 
-    void released(MemoryWakes by) {
-        tell(by, Wakes.Hearer::released);
+    void released(MemoryWakes sender) {
+        enqueue(sender, Wakes.Hearer::released);
     }
 
     void called(Wakes.Awaited awaited) {
-        tell(null, hearer -> hearer.called(awaited));
+        enqueue(null, hearer -> hearer.called(awaited));
     }
 
     void answered(Wakes.Awaited awaited) {
-        tell(null, hearer -> hearer.answered(awaited));
+        enqueue(null, hearer -> hearer.answered(awaited));
     }
 
-    private void tell(@Nullable MemoryWakes except, Consumer<Wakes.Hearer> what) {
-        pending.add(new Notification(except, what));
+    private void enqueue(@Nullable MemoryWakes except, Consumer<Wakes.Hearer> callback) {
+        pending.add(new Notification(except, callback));
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit;
 
-import dev.fanout.testkit.Databases.Work;
+import dev.fanout.testkit.Databases.SqlWork;
 import dev.fanout.testkit.internal.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -15,21 +15,21 @@ import org.jspecify.annotations.Nullable;
  * more than a query. Unlike a pool, it has no thread and need not be closed: the server closes the connection after one
  * idle second. The connection is validated before each use. Thread-safe; concurrent callers get separate connections.
  */
-final class KeptConnection {
+final class ReusableConnection {
 
-    private static final int ANSWER_SECONDS = 5;
+    private static final int VALIDATION_TIMEOUT_SECONDS = 5;
 
     private final DataSource dataSource;
     private final AtomicReference<@Nullable Connection> idle = new AtomicReference<>();
 
-    KeptConnection(DataSource dataSource) {
+    ReusableConnection(DataSource dataSource) {
         this.dataSource = dataSource;
     }
 
-    <R> R lend(Work<R> work) throws SQLException {
+    <R> R withConnection(SqlWork<R> sqlWork) throws SQLException {
         Connection connection = take();
         try {
-            return work.with(connection);
+            return sqlWork.with(connection);
         } finally {
             keep(connection);
         }
@@ -42,7 +42,7 @@ final class KeptConnection {
 
     private Connection take() throws SQLException {
         Connection kept = idle.getAndSet(null);
-        if (kept != null && kept.isValid(ANSWER_SECONDS)) {
+        if (kept != null && kept.isValid(VALIDATION_TIMEOUT_SECONDS)) {
             return kept;
         }
         close(kept);

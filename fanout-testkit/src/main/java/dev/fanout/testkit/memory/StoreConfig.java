@@ -5,7 +5,7 @@ import dev.fanout.Codec;
 import dev.fanout.Settings;
 
 /** The codec and settings that a node declared when it opened its store. */
-final class Opened {
+final class StoreConfig {
 
     private volatile Codec codec = UnopenedCodec.INSTANCE;
     private volatile Settings settings = Settings.defaults();

@@ -22,12 +22,12 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** Tests the backlog figures reported by {@code Distances}. */
-abstract class DistanceContract<T> extends RebuiltScene<T> {
+abstract class LagContract<T> extends RebuildFixture<T> {
 
     private static final OfHistory WHOLE = new OfHistory(0, 0, 0);
 
     @Test
-    void where_nothing_was_appended_nothing_waits_and_nobody_looks() {
+    void an_empty_store_reports_no_backlog_and_no_poll() {
         Lane lane = lane();
         assertThat(lane.waiting()).isZero();
         assertThat(lane.age()).isZero();
@@ -63,20 +63,20 @@ abstract class DistanceContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void what_is_committed_waits_in_its_lane_and_grows_old() throws Exception {
-        appended(Given.to("1").event(route(assets(0)), route(audit())).event(route(assets(0)), route(audit())));
+    void committed_events_count_towards_the_backlog_and_age_of_their_lane() throws Exception {
+        appended(AppendBuilder.to("1").event(route(assets(0)), route(audit())).event(route(assets(0)), route(audit())));
         assertThat(lane().waiting()).isEqualTo(4);
         Duration first = lane().age();
         Awaitility.await().until(() -> lane().age().compareTo(first) > 0);
 
-        placed(new Look(takeLane()).limit(3));
+        placed(new PollBuilder(takeLane()).limit(3));
         assertThat(lane().waiting()).isEqualTo(1);
     }
 
     @Test
-    void what_is_published_is_behind_each_child_of_its_stream_until_that_has_examined_it() throws Exception {
+    void published_records_count_as_lag_of_each_child_until_it_has_examined_them() throws Exception {
         publishThree();
-        store.cursors().advance(step(take("child/search/0"), child("search"), 2, Counts.NONE));
+        store.cursors().advance(checkpoint(take("child/search/0"), child("search"), 2, Counts.NONE));
 
         Place search = place("search", 0);
         assertThat(search.head()).isEqualTo(3);
@@ -88,7 +88,7 @@ abstract class DistanceContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void that_history_was_pruned_is_told_with_it() throws Exception {
+    void pruned_history_is_reported() throws Exception {
         publishThree();
         assertThat(store.distances().read().historyFrom()).isEmpty();
         Instant later = store.retention().now().plus(Duration.ofHours(1));
@@ -100,7 +100,7 @@ abstract class DistanceContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void a_child_with_a_delay_is_behind_by_what_is_due() throws Exception {
+    void the_lag_of_a_delayed_child_counts_only_due_records() throws Exception {
         Declaration.Child later = child("later", "assets", true);
         attachments.attach(new Declaration.Child(
                 "later", "assets", later.kind(), null, Duration.ofHours(1), null, true, later.epoch()));
@@ -114,7 +114,7 @@ abstract class DistanceContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void what_retention_has_removed_before_its_time_was_due() throws Exception {
+    void records_removed_early_by_retention_count_as_due() throws Exception {
         Declaration.Child later = child("later", "assets", true);
         attachments.attach(new Declaration.Child(
                 "later", "assets", later.kind(), null, Duration.ofHours(1), null, true, later.epoch()));
@@ -126,16 +126,16 @@ abstract class DistanceContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void a_relay_that_looks_is_heard_of_though_nothing_waits() throws Exception {
+    void a_relay_poll_is_recorded_even_if_the_outbox_is_empty() throws Exception {
         Lease lease = takeLane();
-        placed(new Look(lease).unexpecting());
+        placed(new PollBuilder(lease).expectingNoRows());
         store.leases().beat(lease.node());
 
         assertThat(anotherNode().distances().read().lanes().get(0).silence()).isPresent();
     }
 
     @Test
-    void what_failed_last_is_read_by_all_nodes() throws Exception {
+    void the_last_failure_is_visible_to_all_nodes() throws Exception {
         int search = child("search").no();
         store.distances().failed(List.of(new Failed(search, 0, "down"), new Failed(search, 1, "slow\0")));
         store.distances().failed(List.of(new Failed(search, 0, "still down")));
@@ -147,7 +147,7 @@ abstract class DistanceContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void what_failed_of_an_attachment_that_is_over_is_not_of_the_next() {
+    void a_failure_of_an_ended_attachment_is_not_reported_for_the_next() {
         int before = child("search").no();
         store.distances().failed(List.of(new Failed(before, 0, "down")));
         attachments.detach("search");
@@ -159,27 +159,27 @@ abstract class DistanceContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void what_a_rebuild_has_left_is_shared_by_the_partitions_that_are_not_through() throws Exception {
+    void the_remaining_backfill_is_shared_by_the_unfinished_partitions() throws Exception {
         publishThree();
         history.begin(IN_PLACE);
         assertThat(ofHistory()).containsExactly(new OfHistory(1, 0, 0), new OfHistory(2, 0, 0));
         assertThat(place("table", 0).ofHistory()).isEqualTo(WHOLE);
 
-        fill(takeFree("child/search/1"), 1, new History.Place(1, 9, ALL, 0, 0, true));
+        backfill(takeFree("child/search/1"), 1, new History.Place(1, 9, ALL, 0, 0, true));
         assertThat(ofHistory()).containsExactly(new OfHistory(3, 0, 0), WHOLE);
 
         Lease lease = takeFree("child/search/0");
-        fill(lease, 0, new History.Place(1, 1, 1, 1, 1, false));
+        backfill(lease, 0, new History.Place(1, 1, 1, 1, 1, false));
         assertThat(ofHistory()).containsExactly(new OfHistory(2, 1, 0), WHOLE);
-        fill(lease, 0, new History.Place(2, 1, 5, 5, 5, false));
+        backfill(lease, 0, new History.Place(2, 1, 5, 5, 5, false));
         assertThat(ofHistory()).containsExactly(new OfHistory(1, 5, 0), WHOLE);
 
         history.cancel("search");
         assertThat(ofHistory()).containsExactly(WHOLE, WHOLE);
     }
 
-    private void fill(Lease lease, int partition, History.Place to) {
-        history.move(lease, running(), partition, left(running(), partition), to);
+    private void backfill(Lease lease, int partition, History.Place to) {
+        history.move(lease, running(), partition, storedCursor(running(), partition), to);
     }
 
     private List<OfHistory> ofHistory() {

@@ -5,12 +5,12 @@ import dev.fanout.StoreUnavailableException;
 import java.util.function.Supplier;
 
 /** A node's database connection. Each call is a single statement or a committed transaction. */
-final class Link {
+final class NodeConnection {
 
     private final MemoryDatabase database;
     private boolean cut;
 
-    Link(MemoryDatabase database) {
+    NodeConnection(MemoryDatabase database) {
         this.database = database;
     }
 
@@ -36,7 +36,7 @@ final class Link {
     }
 
     /** Runs a transaction with an asynchronous commit, which a crash can lose. */
-    <R> R writeBehind(Supplier<R> transaction) {
+    <R> R writeAsync(Supplier<R> transaction) {
         return run(false, transaction);
     }
 

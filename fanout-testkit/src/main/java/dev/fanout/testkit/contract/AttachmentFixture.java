@@ -17,7 +17,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 
 /** Fixture for tests that attach and detach children. */
-abstract class AttachedScene<T> extends Scene<T> {
+abstract class AttachmentFixture<T> extends StoreFixture<T> {
 
     Attachments attachments;
 
@@ -27,8 +27,8 @@ abstract class AttachedScene<T> extends Scene<T> {
     }
 
     void publishThree() throws Exception {
-        appended(Given.to("1").event(route(assets(0))).event(route(assets(0))).event(route(assets(0))));
-        placed(new Look(takeLane()));
+        appended(AppendBuilder.to("1").event(route(assets(0))).event(route(assets(0))).event(route(assets(0))));
+        placed(new PollBuilder(takeLane()));
     }
 
     long entityNo() {
@@ -36,7 +36,7 @@ abstract class AttachedScene<T> extends Scene<T> {
         return records.get(0).entityNo();
     }
 
-    Advance step(Lease lease, Attachment attachment, long records, Counts lost) {
+    Advance checkpoint(Lease lease, Attachment attachment, long records, Counts lost) {
         Cursor from = store.cursors().cursor(attachment, 0);
         Counts counts = lost.plus(new Counts(records - lost.sum(), 0, 0, 0, 0, 0, 0));
         return new Advance(

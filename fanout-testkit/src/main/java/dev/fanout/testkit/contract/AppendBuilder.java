@@ -13,7 +13,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /** Builds appends for the contract. */
-final class Given {
+final class AppendBuilder {
 
     private final EntityRef entity;
     private final List<NewEvent> events = new ArrayList<>();
@@ -22,15 +22,15 @@ final class Given {
     private Optional<String> state = Optional.empty();
     private Optional<String> key = Optional.empty();
 
-    private Given(EntityRef entity) {
+    private AppendBuilder(EntityRef entity) {
         this.entity = entity;
     }
 
-    static Given to(EntityRef entity) {
-        return new Given(entity);
+    static AppendBuilder to(EntityRef entity) {
+        return new AppendBuilder(entity);
     }
 
-    static Given to(String id) {
+    static AppendBuilder to(String id) {
         return to(asset(id));
     }
 
@@ -38,42 +38,42 @@ final class Given {
         return EntityRef.of("asset", id);
     }
 
-    Given expecting(long version) {
+    AppendBuilder expecting(long version) {
         expecting = OptionalLong.of(version);
         return this;
     }
 
-    Given sourceVersion(long version) {
+    AppendBuilder sourceVersion(long version) {
         sourceVersion = OptionalLong.of(version);
         return this;
     }
 
-    Given state(String json) {
+    AppendBuilder state(String json) {
         state = Optional.of(json);
         return this;
     }
 
-    Given key(String text) {
+    AppendBuilder key(String text) {
         key = Optional.of(text);
         return this;
     }
 
-    Given event(Route... routes) {
+    AppendBuilder event(Route... routes) {
         return event("{}", routes);
     }
 
     /** Adds an event. The payload must use PostgreSQL's formatting, so that every store returns the same text. */
-    Given event(String payload, Route... routes) {
+    AppendBuilder event(String payload, Route... routes) {
         events.add(new NewEvent(UUID.randomUUID(), "asset.changed", payload, Map.of(), false, List.of(routes)));
         return this;
     }
 
-    Given event(NewEvent event) {
+    AppendBuilder event(NewEvent event) {
         events.add(event);
         return this;
     }
 
-    Given tombstone(Route... routes) {
+    AppendBuilder tombstone(Route... routes) {
         events.add(new NewEvent(UUID.randomUUID(), "asset.deleted", "null", Map.of(), true, List.of(routes)));
         return this;
     }

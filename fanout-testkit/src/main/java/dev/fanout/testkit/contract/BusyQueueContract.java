@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests instance queues with concurrent claims, or with many events for one entity. */
-abstract class BusyLineContract<T> extends LineScene<T> {
+abstract class BusyQueueContract<T> extends QueueFixture<T> {
 
     private static final Holding LONGER = new Holding(true, MINUTE, false, 0, null);
     private static final Holding BACK = new Holding(false, Duration.ZERO, false, 0, null);
@@ -29,12 +29,12 @@ abstract class BusyLineContract<T> extends LineScene<T> {
     void the_next_event_of_an_entity_comes_when_two_before_it_are_done_at_once() throws Exception {
         Store<T> other = anotherNode();
         for (int round = 0; round < 50; round++) {
-            long line = filled(InstanceSpec.of("line" + round).inFlight(4));
-            List<Claim> some = claim(line, 4);
+            long instanceNo = registerAndEnqueue(InstanceSpec.of("line" + round).inFlight(4));
+            List<Claim> some = claim(instanceNo, 4);
             assertThat(names(some)).containsExactly("a1", "b1", "c1", "a2");
             assertThat(claims.hold(some, LONGER)).isEmpty();
             assertThat(claims.acknowledge(some.subList(1, 3))).isEmpty();
-            List<Claim> next = claim(line, 2);
+            List<Claim> next = claim(instanceNo, 2);
             assertThat(names(next)).containsExactly("b2", "c2");
 
             CyclicBarrier together = new CyclicBarrier(2);
@@ -45,58 +45,58 @@ abstract class BusyLineContract<T> extends LineScene<T> {
             together.await();
             assertThat(claims.acknowledge(some.subList(3, 4))).isEmpty();
             assertThat(await(first)).isEmpty();
-            assertThat(names(claim(line, 1))).as("round %s", round).containsExactly("a3");
+            assertThat(names(claim(instanceNo, 1))).as("round %s", round).containsExactly("a3");
         }
     }
 
     @Test
-    void one_entity_with_much_in_a_line_hides_no_other() throws Exception {
+    void an_entity_with_a_large_backlog_hides_no_other() throws Exception {
         long busy = 500;
         for (int i = 0; i < busy; i++) {
-            appended(Given.to("d").event(route(assets(0))));
+            appended(AppendBuilder.to("d").event(route(assets(0))));
         }
-        appended(Given.to("e").event(route(assets(0))));
-        placed(new Look(takeLane()));
-        long line = filled(InstanceSpec.of("many").inFlight(3), read(assets(0)).subList(9, (int) busy + 10));
-        assertThat(names(claim(line, 1))).containsExactly("d1");
-        assertThat(names(claim(line, 1))).containsExactly("e1");
+        appended(AppendBuilder.to("e").event(route(assets(0))));
+        placed(new PollBuilder(takeLane()));
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("many").inFlight(3), read(assets(0)).subList(9, (int) busy + 10));
+        assertThat(names(claim(instanceNo, 1))).containsExactly("d1");
+        assertThat(names(claim(instanceNo, 1))).containsExactly("e1");
     }
 
     @Test
-    void of_two_attempts_at_an_item_one_is_the_callers() {
-        long line = filled(InstanceSpec.of("actor"));
-        Claim late = claim(line, 1).get(0);
+    void only_one_of_two_attempts_at_an_item_owns_it() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
+        Claim late = claim(instanceNo, 1).get(0);
         claims.hold(List.of(late), BACK);
-        Claim again = claim(line, 1).get(0);
+        Claim again = claim(instanceNo, 1).get(0);
         assertThat(again.attempt()).isEqualTo(2);
         assertThat(claims.hold(List.of(late, again), LONGER)).containsExactly(late);
         assertThat(claims.acknowledge(List.of(late, again))).containsExactly(late);
     }
 
     @Test
-    void lines_are_found_by_number_whatever_came_back_to_those_before() {
-        List<Long> lines = List.of("one", "two", "three").stream()
-                .map(id -> filled(InstanceSpec.of(id)))
+    void instances_are_found_by_number_despite_items_returned_to_earlier_ones() {
+        List<Long> instanceNos = List.of("one", "two", "three").stream()
+                .map(id -> registerAndEnqueue(InstanceSpec.of(id)))
                 .toList();
-        claims.hold(claim(lines.get(0), 1), BACK);
-        claims.hold(claim(lines.get(1), 1), BACK);
-        assertThat(claims.lines(QUEUE, 0, 2)).extracting(Line::no).isEqualTo(lines.subList(0, 2));
-        assertThat(claims.lines(QUEUE, lines.get(1), 2)).extracting(Line::no).containsExactly(lines.get(2));
+        claims.hold(claim(instanceNos.get(0), 1), BACK);
+        claims.hold(claim(instanceNos.get(1), 1), BACK);
+        assertThat(claims.lines(QUEUE, 0, 2)).extracting(Line::no).isEqualTo(instanceNos.subList(0, 2));
+        assertThat(claims.lines(QUEUE, instanceNos.get(1), 2)).extracting(Line::no).containsExactly(instanceNos.get(2));
     }
 
     /** Items claimed before ordering was enabled could form a circular wait with their predecessors. */
     @Test
     @Timeout(60)
-    void a_line_that_gets_an_order_gives_out_all_that_is_in_it() {
+    void an_instance_that_becomes_ordered_delivers_all_its_items() {
         InstanceSpec spec = InstanceSpec.of("line").inFlight(2);
-        long line = filled(spec.policy(Policy.LIFO));
-        List<Claim> last = claim(line, 1);
+        long instanceNo = registerAndEnqueue(spec.policy(Policy.LIFO));
+        List<Claim> last = claim(instanceNo, 1);
         assertThat(names(last)).containsExactly("c3");
         claims.hold(last, new Holding(false, Duration.ofMillis(300), false, 0, null));
         store.queues().register(QUEUE, List.of(new Registration(spec.policy(Policy.FIFO), null)));
         List<String> seen = new ArrayList<>();
         while (seen.size() < 9) {
-            List<Claim> some = claim(line, 2);
+            List<Claim> some = claim(instanceNo, 2);
             seen.addAll(names(some));
             claims.acknowledge(some);
         }

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Locates the testkit's per-user directories: a persistent cache and temporary space for test data. */
-final class Places {
+final class WorkDirectories {
 
     private static final String NAME = "fanout-testkit";
 
@@ -23,9 +23,9 @@ final class Places {
     private static final Path MEMORY = Path.of("/dev/shm");
 
     /** Space for a few concurrent servers. The JVMs that use them need the same amount again. */
-    private static final long PLENTY = 8L << 30;
+    private static final long MIN_FREE_BYTES = 8L << 30;
 
-    private Places() {}
+    private WorkDirectories() {}
 
     /**
      * Returns the cache of unpacked binaries. Durable servers also use it, because the temporary directory may be in
@@ -39,7 +39,7 @@ final class Places {
                 .filter(home -> !home.isBlank())
                 .map(Path::of)
                 .or(() -> Optional.of(Path.of(System.getProperty("user.home"), ".cache")))
-                .flatMap(Places::writable)
+                .flatMap(WorkDirectories::writable)
                 .orElseGet(() -> temporary(launcher));
     }
 
@@ -52,18 +52,18 @@ final class Places {
      * Returns the directory for non-durable data: in memory if there is enough, unless a custom temporary directory is
      * set. Do not execute programs from it.
      */
-    static Path forgetful(Launcher launcher) {
-        return System.getProperty("java.io.tmpdir").equals("/tmp") && hasPlenty()
+    static Path nonDurable(Launcher launcher) {
+        return System.getProperty("java.io.tmpdir").equals("/tmp") && hasEnoughSpace()
                 ? under(MEMORY, launcher)
                 : temporary(launcher);
     }
 
-    private static boolean hasPlenty() {
+    private static boolean hasEnoughSpace() {
         try {
             return Files.isWritable(MEMORY)
-                    && Files.getFileStore(MEMORY).getUsableSpace() >= PLENTY
+                    && Files.getFileStore(MEMORY).getUsableSpace() >= MIN_FREE_BYTES
                     && ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean machine
-                    && machine.getTotalMemorySize() >= 2 * PLENTY;
+                    && machine.getTotalMemorySize() >= 2 * MIN_FREE_BYTES;
         } catch (IOException none) {
             return false;
         }
@@ -75,7 +75,7 @@ final class Places {
         Path path = parent.resolve(name);
         try {
             createDirectory(path, launcher.asNobody() ? "rwxr-xr-x" : "rwx------");
-            refuseIfForeign(path);
+            requireOwnedByUser(path);
             return path.toRealPath();
         } catch (IOException e) {
             throw new UncheckedIOException("Could not create " + path, e);
@@ -101,13 +101,13 @@ final class Places {
     }
 
     // MUST reject a directory owned by another user, who could plant programs that the testkit would then run.
-    private static void refuseIfForeign(Path path) throws IOException {
+    private static void requireOwnedByUser(Path path) throws IOException {
         Path probe = Files.createTempFile(path, "owner", null);
-        UserPrincipal me = Files.getOwner(probe);
+        UserPrincipal currentUser = Files.getOwner(probe);
         Files.delete(probe);
-        if (!me.equals(Files.getOwner(path))) {
+        if (!currentUser.equals(Files.getOwner(path))) {
             throw new IllegalStateException(
-                    path + " belongs to " + Files.getOwner(path) + ", not to " + me + ". Remove it.");
+                    path + " belongs to " + Files.getOwner(path) + ", not to " + currentUser + ". Remove it.");
         }
     }
 }

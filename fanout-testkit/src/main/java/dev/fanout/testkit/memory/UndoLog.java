@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  *
  * <p>Every table change goes through this class. Guarded by the database's monitor.
  */
-final class Journal {
+final class UndoLog {
 
     /** The number of sequence values that PostgreSQL logs in advance. */
     static final int AHEAD = 32;
@@ -54,13 +54,13 @@ final class Journal {
     }
 
     /** Removes the matching rows and returns their number. */
-    <K, V> long removeIf(Map<K, V> rows, Predicate<K> gone) {
-        return removeIf(rows, gone, Integer.MAX_VALUE);
+    <K, V> long removeIf(Map<K, V> rows, Predicate<K> removed) {
+        return removeIf(rows, removed, Integer.MAX_VALUE);
     }
 
     /** Removes at most {@code limit} matching rows and returns their number. */
-    <K, V> long removeIf(Map<K, V> rows, Predicate<K> gone, int limit) {
-        List<K> keys = rows.keySet().stream().filter(gone).limit(limit).toList();
+    <K, V> long removeIf(Map<K, V> rows, Predicate<K> removed, int limit) {
+        List<K> keys = rows.keySet().stream().filter(removed).limit(limit).toList();
         keys.forEach(key -> remove(rows, key));
         return keys.size();
     }
@@ -69,7 +69,7 @@ final class Journal {
         open.add(new Undo(false, back));
     }
 
-    void drew(Runnable back) {
+    void allocated(Runnable back) {
         open.add(new Undo(true, back));
     }
 
@@ -86,9 +86,9 @@ final class Journal {
         if (!hasChanges()) {
             return;
         }
-        List<Undo> draws = open.stream().filter(Undo::ofSequence).toList();
+        List<Undo> allocations = open.stream().filter(Undo::ofSequence).toList();
         back(open.stream().filter(undo -> !undo.ofSequence()).toList());
-        open = new ArrayList<>(draws);
+        open = new ArrayList<>(allocations);
     }
 
     void commit() {

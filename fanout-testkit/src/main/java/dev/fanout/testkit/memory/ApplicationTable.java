@@ -6,20 +6,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Simulates an application table, for transactional projections and other writes that commit with appends. */
-final class HostTable {
+final class ApplicationTable {
 
     private final Map<String, String> rows = new HashMap<>();
-    private final Journal journal;
+    private final UndoLog undoLog;
 
-    HostTable(Journal journal) {
-        this.journal = journal;
+    ApplicationTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
     }
 
     /** Identifies a row for locking. */
-    record Key(String key) {}
+    record ApplicationKey(String key) {}
 
     /** The uncommitted writes of a transaction. */
-    static final class Writes {
+    static final class ApplicationWrites {
 
         private final Map<String, String> rows = new HashMap<>();
 
@@ -36,7 +36,7 @@ final class HostTable {
         return Optional.ofNullable(rows.get(key));
     }
 
-    void commit(Writes writes) {
-        writes.rows.forEach((key, value) -> journal.put(rows, key, value));
+    void commit(ApplicationWrites applicationWrites) {
+        applicationWrites.rows.forEach((key, value) -> undoLog.put(rows, key, value));
     }
 }

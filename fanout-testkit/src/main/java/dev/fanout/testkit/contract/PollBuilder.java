@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Builds a relay's poll request. By default it covers the whole outbox and asks for the events. */
-final class Look {
+final class PollBuilder {
 
     static final int LANE = 0;
 
@@ -25,51 +25,51 @@ final class Look {
     private boolean announce;
     private int lane = LANE;
 
-    Look(Lease lease) {
+    PollBuilder(Lease lease) {
         this.lease = lease;
     }
 
-    Look of(int number) {
+    PollBuilder of(int number) {
         lane = number;
         return this;
     }
 
-    Look beyond(long mark, Frontier.Range... missing) {
+    PollBuilder beyond(long mark, Frontier.Range... missing) {
         frontier = new Frontier(mark, List.of(missing));
         return this;
     }
 
-    Look full() {
+    PollBuilder full() {
         full = true;
         return this;
     }
 
-    Look unexpecting() {
+    PollBuilder expectingNoRows() {
         expected = false;
         return this;
     }
 
-    Look limit(int rows) {
+    PollBuilder limit(int rows) {
         limit = rows;
         return this;
     }
 
-    Look bytes(long cap) {
+    PollBuilder bytes(long cap) {
         bytes = cap;
         return this;
     }
 
-    Look withoutEvents() {
+    PollBuilder withoutEvents() {
         withEvents = false;
         return this;
     }
 
-    Look remembering(StreamPartition partition, long tail) {
+    PollBuilder withKnownTail(StreamPartition partition, long tail) {
         tails.put(partition, tail);
         return this;
     }
 
-    Look announcing() {
+    PollBuilder announcing() {
         announce = true;
         return this;
     }

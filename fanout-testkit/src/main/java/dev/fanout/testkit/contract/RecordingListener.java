@@ -11,50 +11,50 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** Records the notifications that it receives. */
-final class Ear implements Wakes.Hearer {
+final class RecordingListener implements Wakes.Hearer {
 
-    private final BlockingQueue<String> heard = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
 
     @Override
     public void appended(int lane) {
-        heard.add("appended " + lane);
+        received.add("appended " + lane);
     }
 
     @Override
     public void published() {
-        heard.add("published");
+        received.add("published");
     }
 
     @Override
     public void released() {
-        heard.add("released");
+        received.add("released");
     }
 
     @Override
     public void asked() {
-        heard.add("asked");
+        received.add("asked");
     }
 
     @Override
     public void called(Wakes.Awaited awaited) {
-        heard.add("called " + awaited);
+        received.add("called " + awaited);
     }
 
     @Override
     public void answered(Wakes.Awaited awaited) {
-        heard.add("answered " + awaited);
+        received.add("answered " + awaited);
     }
 
     @Override
     public void connected() {
-        heard.add("connected");
+        received.add("connected");
     }
 
     /** Waits for a notification and returns those received before it. */
     List<String> until(String wake) throws InterruptedException {
         List<String> before = new ArrayList<>();
         while (true) {
-            String next = heard.poll(30, TimeUnit.SECONDS);
+            String next = received.poll(30, TimeUnit.SECONDS);
             assertThat(next).as("waiting for '%s' after %s", wake, before).isNotNull();
             if (wake.equals(next)) {
                 return before;

@@ -14,7 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 
 /** Fixture for tests that rebuild the child {@code search}. */
-abstract class RebuiltScene<T> extends AttachedScene<T> {
+abstract class RebuildFixture<T> extends AttachmentFixture<T> {
 
     static final long ALL = Long.MAX_VALUE;
     static final Order IN_PLACE = new Order("search", Form.IN_PLACE, true, false, "00000000000000f1");
@@ -23,16 +23,16 @@ abstract class RebuiltScene<T> extends AttachedScene<T> {
     History history;
 
     @BeforeEach
-    void look() {
+    void poll() {
         history = store.history();
     }
 
-    void through(Rebuilding rebuild, Lease lease, int partition) {
-        history.move(lease, rebuild, partition, left(rebuild, partition), new Place(1, 9, ALL, 10, 7, true));
+    void complete(Rebuilding rebuild, Lease lease, int partition) {
+        history.move(lease, rebuild, partition, storedCursor(rebuild, partition), new Place(1, 9, ALL, 10, 7, true));
     }
 
     /** Returns the stored cursor of the attachment being backfilled. */
-    Cursor left(Rebuilding rebuild, int partition) {
+    Cursor storedCursor(Rebuilding rebuild, int partition) {
         return store.leases().survey().layout().attachments().stream()
                 .filter(one -> one.no() == rebuild.attachment())
                 .map(one -> store.cursors().cursor(one, partition))

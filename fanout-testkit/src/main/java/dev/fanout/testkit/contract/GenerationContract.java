@@ -27,7 +27,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests the initial state of a rebuild's attachment and what it inherits from the child. */
-abstract class SuccessionContract<T> extends RebuiltScene<T> {
+abstract class GenerationContract<T> extends RebuildFixture<T> {
 
     private static final Duration HOUR = Duration.ofHours(1);
 
@@ -41,7 +41,7 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void what_is_not_due_is_left_to_the_cursor_where_the_child_never_waited_for_it() throws Exception {
+    void records_that_are_not_due_are_left_to_the_cursor_if_the_child_never_waited_for_them() throws Exception {
         attachLate();
         history.begin(IN_PLACE);
         assertThat(cursor("search")).isEqualTo(Cursor.START);
@@ -49,45 +49,45 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void what_a_child_has_examined_was_due() throws Exception {
+    void records_that_a_child_has_examined_count_as_due() throws Exception {
         attachLate();
-        appended(Given.to("1").event(route(assets(0))));
-        placed(new Look(takeFree("lane/" + Look.LANE)));
+        appended(AppendBuilder.to("1").event(route(assets(0))));
+        placed(new PollBuilder(takeFree("lane/" + PollBuilder.LANE)));
         store.cursors()
-                .advance(step(takeFree("child/search/0"), stored("search").attachment(), 1, Counts.NONE));
+                .advance(checkpoint(takeFree("child/search/0"), stored("search").attachment(), 1, Counts.NONE));
         history.begin(IN_PLACE);
         assertThat(cursor("search")).isEqualTo(new Cursor(0, 4, Counts.NONE));
     }
 
     @Test
-    void a_copy_waits_for_nothing_that_the_child_has_not_been_given_either() throws Exception {
+    void a_new_generation_does_not_wait_for_records_that_the_child_has_not_received() throws Exception {
         attachLate();
         history.begin(BESIDE);
         assertThat(cursor("search@1")).isEqualTo(Cursor.START);
-        through(running(), take("child/search@1/0"), 0);
-        through(running(), take("child/search@1/1"), 1);
+        complete(running(), take("child/search@1/0"), 0);
+        complete(running(), take("child/search@1/1"), 1);
         assertThat(history.proceed(take("rebuild/search"), running(), State.FILLING))
                 .isTrue();
         assertThat(cursor("search")).isEqualTo(Cursor.START);
     }
 
     @Test
-    void what_was_a_replay_when_a_copy_set_it_aside_is_one_later_unless_it_was_new_to_the_child_too() throws Exception {
+    void an_event_parked_as_a_replay_by_a_new_generation_stays_one_unless_it_was_new_to_the_child() throws Exception {
         history.begin(BESIDE);
         publishThree();
-        Attachment copy = stored("search@1").attachment();
+        Attachment generation = stored("search@1").attachment();
         List<LogRecord> records = read(assets(0));
         List<LogRecord> replays = records.stream().map(LogRecord::asReplayed).toList();
-        Lease filling = take("child/search@1/0");
-        setAside(take("child/search/0"), stored("search").attachment(), List.of(replays.get(1), records.get(2)));
-        setAside(filling, copy, replays);
-        assertThat(parked(copy)).allMatch(Event::replayed);
+        Lease backfilling = take("child/search@1/0");
+        park(take("child/search/0"), stored("search").attachment(), List.of(replays.get(1), records.get(2)));
+        park(backfilling, generation, replays);
+        assertThat(parked(generation)).allMatch(Event::replayed);
 
-        through(running(), filling, 0);
-        through(running(), take("child/search@1/1"), 1);
+        complete(running(), backfilling, 0);
+        complete(running(), take("child/search@1/1"), 1);
         assertThat(history.proceed(take("rebuild/search"), running(), State.FILLING))
                 .isTrue();
-        assertThat(parked(copy))
+        assertThat(parked(generation))
                 .containsExactly(
                         replays.get(0).event(),
                         replays.get(1).event(),
@@ -100,7 +100,7 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
                 .toList();
     }
 
-    private void setAside(Lease lease, Attachment attachment, List<LogRecord> last) {
+    private void park(Lease lease, Attachment attachment, List<LogRecord> last) {
         store.cursors()
                 .advance(parking(
                         lease, attachment, 3, last.stream().map(Aside::of).toList()));
@@ -151,7 +151,7 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void what_was_delivered_is_known_until_the_rebuild_is_done_and_the_cursor_has_passed_what_was_ahead()
+    void earlier_gates_are_kept_until_the_rebuild_is_done_and_the_cursor_has_passed_them()
             throws Exception {
         Attachment before = deliverAhead();
         long entity = entityNo();
@@ -163,46 +163,46 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
         attachments.sweep(1_000);
         assertThat(earlier(0)).as("swept too early").isEqualTo(always);
 
-        Lease filling = takeFree("child/search/0");
-        fill(filling);
+        Lease backfilling = takeFree("child/search/0");
+        backfill(backfilling);
         attachments.sweep(1_000);
         assertThat(earlier(0)).isEqualTo(new Earlier(3, Map.of(entity, 1L)));
         assertThat(earlier(1)).as("nothing was ahead").isEqualTo(Earlier.NOTHING);
 
-        store.cursors().advance(step(filling, stored("search").attachment(), 3, Counts.NONE));
+        store.cursors().advance(checkpoint(backfilling, stored("search").attachment(), 3, Counts.NONE));
         attachments.sweep(1_000);
         assertThat(earlier(0)).isEqualTo(Earlier.NOTHING);
         assertThat(store.cursors().gates(before, List.of(entity))).isEmpty();
     }
 
-    private void fill(Lease first) {
+    private void backfill(Lease first) {
         Lease lead = take("rebuild/search");
         history.proceed(lead, running(), State.EMPTYING);
-        through(running(), first, 0);
-        through(running(), takeFree("child/search/1"), 1);
+        complete(running(), first, 0);
+        complete(running(), takeFree("child/search/1"), 1);
         assertThat(history.proceed(lead, running(), State.FILLING)).isTrue();
     }
 
     /** The child's stream may receive every event again. */
     @Test
-    void what_the_cursor_had_passed_is_known_as_long_as_the_child_needs_a_rebuild() throws Exception {
+    void earlier_gates_behind_the_cursor_are_kept_while_the_child_needs_a_rebuild() throws Exception {
         publishThree();
         Advance passed = ahead(take("child/search/0"), stored("search").attachment(), 3);
         store.cursors().advance(passed);
-        store.cursors().advance(step(passed.lease(), passed.attachment(), 3, Counts.NONE));
+        store.cursors().advance(checkpoint(passed.lease(), passed.attachment(), 3, Counts.NONE));
         history.begin(IN_PLACE);
         history.cancel("search");
         attachments.sweep(1_000);
         assertThat(earlier(0)).isEqualTo(new Earlier(ALL, Map.of(entityNo(), 3L)));
 
         history.begin(IN_PLACE);
-        fill(takeFree("child/search/0"));
+        backfill(takeFree("child/search/0"));
         attachments.sweep(1_000);
         assertThat(earlier(0)).isEqualTo(Earlier.NOTHING);
     }
 
     @Test
-    void what_was_set_aside_as_a_replay_stays_one_when_the_log_brings_it() throws Exception {
+    void an_event_parked_as_a_replay_stays_one_when_it_arrives_from_the_log() throws Exception {
         publishThree();
         Attachment child = stored("search").attachment();
         Lease lease = take("child/search/0");
@@ -216,7 +216,7 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void what_was_set_aside_out_of_the_history_is_counted_apart_until_the_log_brings_it() throws Exception {
+    void an_event_parked_from_the_history_is_counted_separately_until_it_arrives_from_the_log() throws Exception {
         publishThree();
         Attachment child = stored("search").attachment();
         Lease lease = take("child/search/0");
@@ -235,7 +235,7 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void it_is_known_after_a_rebuild_that_was_called_off_and_another_one_too() throws Exception {
+    void earlier_gates_survive_a_cancelled_rebuild_and_the_next_one() throws Exception {
         deliverAhead();
         long entity = entityNo();
         history.begin(IN_PLACE);
@@ -251,15 +251,15 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
 
         attachments.detach("search");
         attachments.attach(child("search", "assets", true));
-        assertThat(earlier(0)).as("all of it is new to it").isEqualTo(Earlier.NOTHING);
+        assertThat(earlier(0)).as("every event is new to the child").isEqualTo(Earlier.NOTHING);
     }
 
     @Test
-    void it_is_known_to_a_copy_that_takes_the_childs_place() throws Exception {
+    void earlier_gates_are_visible_to_the_generation_that_replaces_the_child() throws Exception {
         deliverAhead();
         history.begin(BESIDE);
-        through(running(), take("child/search@1/0"), 0);
-        through(running(), take("child/search@1/1"), 1);
+        complete(running(), take("child/search@1/0"), 0);
+        complete(running(), take("child/search@1/1"), 1);
         assertThat(history.proceed(take("rebuild/search"), running(), State.FILLING))
                 .isTrue();
         assertThat(earlier(0)).isEqualTo(new Earlier(3, Map.of(entityNo(), 1L)));
@@ -267,12 +267,12 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
 
     /** The checkpoint that would have recorded the delivery was rejected. */
     @Test
-    void what_was_delivered_when_the_attachment_was_over_is_known_once_it_is_told() throws Exception {
+    void a_delivery_after_the_attachment_ended_is_visible_once_it_is_recorded() throws Exception {
         Attachment before = deliverAhead();
         long entity = entityNo();
         store.cursors().delivered(before, Map.of(entity, 3L));
         assertThat(store.cursors().gates(before, List.of(entity)))
-                .as("whoever still owns it writes steps")
+                .as("the previous owner can still write checkpoints")
                 .containsEntry(entity, new Gate(1, false));
 
         history.begin(IN_PLACE);
@@ -284,14 +284,14 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void it_is_forgotten_where_all_is_to_be_done_again() throws Exception {
+    void earlier_gates_are_dropped_when_everything_is_to_be_redone() throws Exception {
         deliverAhead();
         history.begin(new Order("search", Form.IN_PLACE, true, true, "00000000000000f3"));
         assertThat(earlier(0)).isEqualTo(Earlier.NOTHING);
     }
 
     @Test
-    void it_is_known_of_which_entities_a_child_was_to_have_everything() throws Exception {
+    void the_entities_that_a_child_receives_in_full_are_recorded() throws Exception {
         Beginning first = history.beginning("search").orElseThrow();
         assertThat(first.lastEntity()).isZero();
         attachLate();
@@ -301,7 +301,7 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
 
         history.begin(IN_PLACE);
         assertThat(history.beginning("search").orElseThrow().lastEntity())
-                .as("the history has it all")
+                .as("the history is complete")
                 .isZero();
         attachments.detach("search");
         assertThat(history.beginning("search")).isEmpty();
@@ -309,31 +309,31 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
 
     /** A lease cannot fence writes to an external store. */
     @Test
-    void a_child_is_marked_whose_store_was_emptied_when_others_had_filled_it() {
+    void a_child_is_marked_if_its_store_was_reset_after_others_had_backfilled_it() {
         history.begin(IN_PLACE);
         Rebuilding rebuild = running();
         Lease lease = take("rebuild/search");
         assertThat(history.emptied(lease, rebuild))
-                .as("it is yet to be emptied")
+                .as("the reset is still pending")
                 .isFalse();
         history.proceed(lease, rebuild, State.EMPTYING);
         assertThat(history.emptied(lease, rebuild))
-                .as("by itself, and did not hear of it")
+                .as("the same owner repeats its reset")
                 .isFalse();
 
         Lease next = takeFree("rebuild/search");
         assertThat(history.emptied(lease, rebuild)).isTrue();
-        through(running(), take("child/search/0"), 0);
-        through(running(), take("child/search/1"), 1);
+        complete(running(), take("child/search/0"), 0);
+        complete(running(), take("child/search/1"), 1);
         assertThat(history.proceed(next, running(), State.FILLING)).isTrue();
         assertThat(stored("search").needsRebuild()).isTrue();
 
         attachments.pause("search", true);
-        assertThat(history.emptied(lease, rebuild)).as("it stands still").isTrue();
+        assertThat(history.emptied(lease, rebuild)).as("paused").isTrue();
         attachments.pause("search", false);
         history.begin(IN_PLACE);
         history.cancel("search");
-        assertThat(history.emptied(lease, rebuild)).as("called off").isFalse();
+        assertThat(history.emptied(lease, rebuild)).as("cancelled").isFalse();
         assertThat(stored("search").needsRebuild()).isTrue();
         attachments.detach("search");
         assertThat(history.emptied(lease, rebuild)).as("detached").isFalse();
@@ -344,7 +344,7 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
     }
 
     @Test
-    void neither_a_drill_nor_another_copy_hides_that() {
+    void neither_a_drill_nor_another_generation_hides_a_stale_reset() {
         history.begin(IN_PLACE);
         Rebuilding rebuild = running();
         Lease lease = take("rebuild/search");
@@ -357,11 +357,11 @@ abstract class SuccessionContract<T> extends RebuiltScene<T> {
         history.proceed(takeFree("rebuild/search"), running(), State.DROPPING);
 
         history.begin(BESIDE);
-        through(running(), take("child/search@2/0"), 0);
-        through(running(), take("child/search@2/1"), 1);
+        complete(running(), take("child/search@2/0"), 0);
+        complete(running(), take("child/search@2/1"), 1);
         assertThat(history.proceed(takeFree("rebuild/search"), running(), State.FILLING))
                 .isTrue();
         assertThat(stored("search").needsRebuild()).isFalse();
-        assertThat(history.emptied(lease, rebuild)).as("it serves no longer").isFalse();
+        assertThat(history.emptied(lease, rebuild)).as("the generation no longer serves").isFalse();
     }
 }

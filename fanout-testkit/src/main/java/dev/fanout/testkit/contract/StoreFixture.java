@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
 /** Base fixture: an open store with two streams (of two partitions and of one) and two children. */
-abstract class Scene<T> {
+abstract class StoreFixture<T> {
 
     static final StreamSpec ASSETS =
             StreamSpec.named("assets").entities("asset").partitions(2);
@@ -85,23 +85,23 @@ abstract class Scene<T> {
     }
 
     static Route route(StreamPartition to) {
-        return new Route(Look.LANE, to.stream(), to.partition());
+        return new Route(PollBuilder.LANE, to.stream(), to.partition());
     }
 
     Layout.Attachment child(String name) {
         return layout.attachment(name).orElseThrow();
     }
 
-    List<Result> append(T tx, Given... appends) {
+    List<Result> append(T tx, AppendBuilder... appends) {
         List<EntityAppend> batch = new ArrayList<>();
-        for (Given append : appends) {
+        for (AppendBuilder append : appends) {
             batch.add(append.build());
         }
         return store.appends().append(tx, batch);
     }
 
     /** Appends in a new transaction, which is rolled back if the append is rejected. */
-    List<Result> appended(Given... appends) throws Exception {
+    List<Result> appended(AppendBuilder... appends) throws Exception {
         T tx = harness.begin();
         List<Result> results;
         try {
@@ -120,7 +120,7 @@ abstract class Scene<T> {
 
     Optional<Entity> find(String id) throws Exception {
         T tx = harness.begin();
-        Optional<Entity> found = store.appends().find(tx, Given.asset(id));
+        Optional<Entity> found = store.appends().find(tx, AppendBuilder.asset(id));
         harness.rollback(tx);
         return found;
     }
@@ -143,19 +143,19 @@ abstract class Scene<T> {
     }
 
     Lease takeLane() {
-        return take("lane/" + Look.LANE);
+        return take("lane/" + PollBuilder.LANE);
     }
 
-    List<Placed> placed(Look look) {
-        return publish(look).placed();
+    List<Placed> placed(PollBuilder poll) {
+        return publish(poll).placed();
     }
 
-    Publication publish(Look look) {
-        return store.outbox().publish(look.build());
+    Publication publish(PollBuilder poll) {
+        return store.outbox().publish(poll.build());
     }
 
     long waiting() {
-        return store.outbox().waiting(Look.LANE);
+        return store.outbox().waiting(PollBuilder.LANE);
     }
 
     /** Returns the attachment with a different epoch. */

@@ -26,7 +26,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 
 /** Fixture with a queue on the assets stream. Tests enqueue items directly. */
-abstract class LineScene<T> extends Scene<T> {
+abstract class QueueFixture<T> extends StoreFixture<T> {
 
     static final String QUEUE = "lines";
     static final String TENANT = EntityRef.DEFAULT_TENANT;
@@ -50,29 +50,29 @@ abstract class LineScene<T> extends Scene<T> {
         queue = store.leases().survey().layout().attachment(QUEUE).orElseThrow();
         for (int i = 0; i < 3; i++) {
             for (String id : List.of("a", "b", "c")) {
-                appended(Given.to(id).event(route(assets(0))));
+                appended(AppendBuilder.to(id).event(route(assets(0))));
             }
         }
-        placed(new Look(takeLane()));
+        placed(new PollBuilder(takeLane()));
         lease = take("child/lines/0");
     }
 
     /** Registers an instance, enqueues all events for it and returns the number of its instance queue. */
-    final long filled(InstanceSpec spec) {
-        return filled(spec, read(assets(0)));
+    final long registerAndEnqueue(InstanceSpec spec) {
+        return registerAndEnqueue(spec, read(assets(0)));
     }
 
-    final long filled(InstanceSpec spec, List<LogRecord> records) {
+    final long registerAndEnqueue(InstanceSpec spec, List<LogRecord> records) {
         store.queues().register(QUEUE, List.of(new Registration(spec, null)));
-        long line = claims.line(QUEUE, TENANT, spec.id()).orElseThrow().no();
-        enqueue(new Enqueued(items(line, records), List.of(), Set.of()));
-        return line;
+        long instanceNo = claims.line(QUEUE, TENANT, spec.id()).orElseThrow().no();
+        enqueue(new Enqueued(items(instanceNo, records), List.of(), Set.of()));
+        return instanceNo;
     }
 
-    static List<Item> items(long line, List<LogRecord> records) {
+    static List<Item> items(long instanceNo, List<LogRecord> records) {
         return records.stream()
                 .map(record -> new Item(
-                        line,
+                        instanceNo,
                         record.position(),
                         record.entityNo(),
                         record.event().version()))
@@ -97,8 +97,8 @@ abstract class LineScene<T> extends Scene<T> {
                         .enqueueing(enqueued));
     }
 
-    final List<Claim> claim(long line, int most) {
-        return claims.claim(List.of(line), most, MINUTE, ATTEMPTS);
+    final List<Claim> claim(long instanceNo, int maxItems) {
+        return claims.claim(List.of(instanceNo), maxItems, MINUTE, ATTEMPTS);
     }
 
     /** Returns a short name for each claim: a1 is version 1 of entity a. */

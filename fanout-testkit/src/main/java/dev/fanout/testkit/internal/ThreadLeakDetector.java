@@ -8,17 +8,17 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Detects leaked threads. */
-public final class ThreadWatch {
+public final class ThreadLeakDetector {
 
     private final Set<Thread> before;
 
-    private ThreadWatch(Set<Thread> before) {
+    private ThreadLeakDetector(Set<Thread> before) {
         this.before = before;
     }
 
     /** Records the threads that exist now. */
-    public static ThreadWatch begin() {
-        return new ThreadWatch(Set.copyOf(Thread.getAllStackTraces().keySet()));
+    public static ThreadLeakDetector begin() {
+        return new ThreadLeakDetector(Set.copyOf(Thread.getAllStackTraces().keySet()));
     }
 
     /** Returns the new threads that are still alive after the grace period. */
@@ -32,7 +32,7 @@ public final class ThreadWatch {
 
     /** Formats thread names and stack traces for a failure message. */
     public static String describe(List<Thread> threads) {
-        return threads.stream().map(ThreadWatch::describe).collect(Collectors.joining());
+        return threads.stream().map(ThreadLeakDetector::describe).collect(Collectors.joining());
     }
 
     private boolean isSuspect(Thread thread) {
