@@ -87,8 +87,8 @@ final class Databases {
             }
         });
         if (!Path.of(actual).equals(expected)) {
-            throw new IllegalStateException(
-                    "A different server is running at " + server + ": its data directory is " + actual + ", not " + expected);
+            throw new IllegalStateException("A different server is running at " + server + ": its data directory is "
+                    + actual + ", not " + expected);
         }
     }
 

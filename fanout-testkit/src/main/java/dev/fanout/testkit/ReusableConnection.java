@@ -51,7 +51,7 @@ final class ReusableConnection {
 
     private void keep(Connection connection) {
         try (Statement statement = connection.createStatement()) {
-            statement.execute(Sql.named("forget-session"));
+            statement.execute(Sql.named("reset-session"));
             statement.execute(Sql.named("end-when-idle"));
             close(idle.getAndSet(connection));
         } catch (SQLException broken) {

@@ -57,7 +57,8 @@ public final class TcpProxy implements AutoCloseable {
     private static InetSocketAddress addressOf(String jdbcUrl) {
         URI address = URI.create(jdbcUrl.substring("jdbc:".length()));
         if (address.getHost() == null) {
-            throw new IllegalArgumentException("A proxy needs a URL with a single host: jdbc:postgresql://host:port/database");
+            throw new IllegalArgumentException(
+                    "A proxy needs a URL with a single host: jdbc:postgresql://host:port/database");
         }
         return new InetSocketAddress(address.getHost(), address.getPort() < 0 ? 5432 : address.getPort());
     }

@@ -49,7 +49,8 @@ abstract class AppendContract<T> extends StoreFixture<T> {
     @Test
     void an_expectation_that_does_not_hold_is_a_conflict_with_the_actual_version() throws Exception {
         appended(AppendBuilder.to("a").event().event().event());
-        VersionConflictException conflict = conflict(AppendBuilder.to("a").expecting(2).event());
+        VersionConflictException conflict =
+                conflict(AppendBuilder.to("a").expecting(2).event());
         assertThat(conflict.entity()).isEqualTo(AppendBuilder.asset("a"));
         assertThat(conflict.expected()).isEqualTo(2);
         assertThat(conflict.actual()).isEqualTo(3);
@@ -59,12 +60,14 @@ abstract class AppendContract<T> extends StoreFixture<T> {
     @Test
     void expecting_0_of_an_entity_that_exists_is_a_conflict() throws Exception {
         appended(AppendBuilder.to("a").event());
-        assertThat(conflict(AppendBuilder.to("a").expecting(0).event()).actual()).isEqualTo(1);
+        assertThat(conflict(AppendBuilder.to("a").expecting(0).event()).actual())
+                .isEqualTo(1);
     }
 
     @Test
     void expecting_more_than_0_of_an_entity_that_is_absent_creates_nothing() throws Exception {
-        assertThat(conflict(AppendBuilder.to("a").expecting(1).event()).actual()).isZero();
+        assertThat(conflict(AppendBuilder.to("a").expecting(1).event()).actual())
+                .isZero();
         assertThat(find("a")).isEmpty();
         assertThat(appended(AppendBuilder.to("a").expecting(0).event())).containsExactly(written(1));
     }
@@ -106,7 +109,9 @@ abstract class AppendContract<T> extends StoreFixture<T> {
                         AppendBuilder.to("a").expecting(3).event(),
                         AppendBuilder.to("b").event()))
                 .containsExactly(written(1), written(3), written(4), written(1));
-        assertThat(conflict(AppendBuilder.to("a").event(), AppendBuilder.to("a").expecting(4).event())
+        assertThat(conflict(
+                                AppendBuilder.to("a").event(),
+                                AppendBuilder.to("a").expecting(4).event())
                         .actual())
                 .isEqualTo(5);
         assertThat(version("a")).isEqualTo(4);
@@ -116,10 +121,12 @@ abstract class AppendContract<T> extends StoreFixture<T> {
     void a_source_version_may_leave_gaps_but_must_grow() throws Exception {
         appended(AppendBuilder.to("a").sourceVersion(0).event());
         appended(AppendBuilder.to("a").sourceVersion(5).event());
-        VersionConflictException same = conflict(AppendBuilder.to("a").sourceVersion(5).event());
+        VersionConflictException same =
+                conflict(AppendBuilder.to("a").sourceVersion(5).event());
         assertThat(same.expected()).isEqualTo(5);
         assertThat(same.actual()).isEqualTo(5);
-        assertThat(conflict(AppendBuilder.to("a").sourceVersion(4).event()).actual()).isEqualTo(5);
+        assertThat(conflict(AppendBuilder.to("a").sourceVersion(4).event()).actual())
+                .isEqualTo(5);
         assertThat(appended(AppendBuilder.to("a").sourceVersion(6).event())).containsExactly(written(3));
     }
 
@@ -128,14 +135,16 @@ abstract class AppendContract<T> extends StoreFixture<T> {
         appended(AppendBuilder.to("a").sourceVersion(5).event());
         appended(AppendBuilder.to("a").event());
         assertThat(find("a").orElseThrow().sourceVersion()).hasValue(5);
-        assertThat(conflict(AppendBuilder.to("a").sourceVersion(5).event()).actual()).isEqualTo(5);
+        assertThat(conflict(AppendBuilder.to("a").sourceVersion(5).event()).actual())
+                .isEqualTo(5);
     }
 
     @Test
     void a_second_append_to_an_entity_waits_for_the_first_ones_commit() throws Exception {
         T first = harness.begin();
         append(first, AppendBuilder.to("a").event());
-        Future<List<Result>> second = inBackground(() -> appended(AppendBuilder.to("a").event()));
+        Future<List<Result>> second =
+                inBackground(() -> appended(AppendBuilder.to("a").event()));
         assertWaits(second);
         harness.commit(first);
         assertThat(await(second)).containsExactly(written(2));
@@ -145,7 +154,8 @@ abstract class AppendContract<T> extends StoreFixture<T> {
     void a_second_append_to_an_entity_takes_the_version_that_a_rollback_left() throws Exception {
         T first = harness.begin();
         append(first, AppendBuilder.to("a").event());
-        Future<List<Result>> second = inBackground(() -> appended(AppendBuilder.to("a").event()));
+        Future<List<Result>> second =
+                inBackground(() -> appended(AppendBuilder.to("a").event()));
         assertWaits(second);
         harness.rollback(first);
         assertThat(await(second)).containsExactly(written(1));
@@ -179,8 +189,10 @@ abstract class AppendContract<T> extends StoreFixture<T> {
         appended(AppendBuilder.to("a").event());
         T changing = harness.begin();
         append(changing, AppendBuilder.to("a").event(), AppendBuilder.to("new").event());
-        assertThat(conflict(AppendBuilder.to("a").expecting(2).event()).actual()).isEqualTo(1);
-        assertThat(conflict(AppendBuilder.to("new").expecting(1).event()).actual()).isZero();
+        assertThat(conflict(AppendBuilder.to("a").expecting(2).event()).actual())
+                .isEqualTo(1);
+        assertThat(conflict(AppendBuilder.to("new").expecting(1).event()).actual())
+                .isZero();
         harness.commit(changing);
         assertThat(version("a")).isEqualTo(2);
     }

@@ -237,7 +237,7 @@ abstract class AttachmentContract<T> extends AttachmentFixture<T> {
         assertThat(store.leases().survey().incarnation()).isEqualTo(new Incarnation(0, false));
         assertThat(stored("search").needsRebuild()).isFalse();
 
-        assertThat(store.attachments().restored("told", true)).isTrue();
+        assertThat(store.attachments().restored("manual", true)).isTrue();
         assertThat(store.leases().survey().incarnation()).isEqualTo(new Incarnation(1, false));
         assertThat(stored("search").needsRebuild()).isTrue();
         assertThat(stored("table").needsRebuild())
@@ -276,8 +276,8 @@ abstract class AttachmentContract<T> extends AttachmentFixture<T> {
     void a_queue_or_a_stream_is_not_rebuilt_whatever_kind_the_caller_declares() {
         attachments.attach(new Declaration.Child(
                 "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000d6"));
-        attachments.attach(new Declaration.Child("lines", "assets", "QUEUE", true, "00000000000000d7"));
-        for (String child : List.of("link", "lines")) {
+        attachments.attach(new Declaration.Child("jobs", "assets", "QUEUE", true, "00000000000000d7"));
+        for (String child : List.of("link", "jobs")) {
             Order order = new Order(child, Form.DRILL, false, false, "00000000000000d8");
             assertThatThrownBy(() -> store.history().begin(order))
                     .isInstanceOf(StartRefusedException.class)

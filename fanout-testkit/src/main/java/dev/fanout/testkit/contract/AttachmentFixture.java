@@ -27,7 +27,10 @@ abstract class AttachmentFixture<T> extends StoreFixture<T> {
     }
 
     void publishThree() throws Exception {
-        appended(AppendBuilder.to("1").event(route(assets(0))).event(route(assets(0))).event(route(assets(0))));
+        appended(AppendBuilder.to("1")
+                .event(route(assets(0)))
+                .event(route(assets(0)))
+                .event(route(assets(0))));
         placed(new PollBuilder(takeLane()));
     }
 

@@ -29,7 +29,7 @@ abstract class BusyQueueContract<T> extends QueueFixture<T> {
     void the_next_event_of_an_entity_comes_when_two_before_it_are_done_at_once() throws Exception {
         Store<T> other = anotherNode();
         for (int round = 0; round < 50; round++) {
-            long instanceNo = registerAndEnqueue(InstanceSpec.of("line" + round).inFlight(4));
+            long instanceNo = registerAndEnqueue(InstanceSpec.of("busy" + round).inFlight(4));
             List<Claim> some = claim(instanceNo, 4);
             assertThat(names(some)).containsExactly("a1", "b1", "c1", "a2");
             assertThat(claims.hold(some, LONGER)).isEmpty();
@@ -57,7 +57,8 @@ abstract class BusyQueueContract<T> extends QueueFixture<T> {
         }
         appended(AppendBuilder.to("e").event(route(assets(0))));
         placed(new PollBuilder(takeLane()));
-        long instanceNo = registerAndEnqueue(InstanceSpec.of("many").inFlight(3), read(assets(0)).subList(9, (int) busy + 10));
+        long instanceNo = registerAndEnqueue(
+                InstanceSpec.of("many").inFlight(3), read(assets(0)).subList(9, (int) busy + 10));
         assertThat(names(claim(instanceNo, 1))).containsExactly("d1");
         assertThat(names(claim(instanceNo, 1))).containsExactly("e1");
     }
@@ -81,14 +82,16 @@ abstract class BusyQueueContract<T> extends QueueFixture<T> {
         claims.hold(claim(instanceNos.get(0), 1), BACK);
         claims.hold(claim(instanceNos.get(1), 1), BACK);
         assertThat(claims.lines(QUEUE, 0, 2)).extracting(Line::no).isEqualTo(instanceNos.subList(0, 2));
-        assertThat(claims.lines(QUEUE, instanceNos.get(1), 2)).extracting(Line::no).containsExactly(instanceNos.get(2));
+        assertThat(claims.lines(QUEUE, instanceNos.get(1), 2))
+                .extracting(Line::no)
+                .containsExactly(instanceNos.get(2));
     }
 
     /** Items claimed before ordering was enabled could form a circular wait with their predecessors. */
     @Test
     @Timeout(60)
     void an_instance_that_becomes_ordered_delivers_all_its_items() {
-        InstanceSpec spec = InstanceSpec.of("line").inFlight(2);
+        InstanceSpec spec = InstanceSpec.of("busy").inFlight(2);
         long instanceNo = registerAndEnqueue(spec.policy(Policy.LIFO));
         List<Claim> last = claim(instanceNo, 1);
         assertThat(names(last)).containsExactly("c3");

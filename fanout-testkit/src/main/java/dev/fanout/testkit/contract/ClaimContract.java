@@ -55,7 +55,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
         claims.acknowledge(claim(instanceNo, 1));
         long before = claims.generation();
-        store.attachments().restored("told", true);
+        store.attachments().restored("manual", true);
         List<Claim> claimed = claim(instanceNo, 1);
 
         // a store that keeps the default generation predates both promises
@@ -113,7 +113,8 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
 
     @Test
     void the_newest_comes_first_where_the_policy_says_so() {
-        long instanceNo = registerAndEnqueue(InstanceSpec.of("stack").policy(Policy.LIFO).inFlight(4));
+        long instanceNo =
+                registerAndEnqueue(InstanceSpec.of("stack").policy(Policy.LIFO).inFlight(4));
         List<Claim> newest = claim(instanceNo, 2);
         assertThat(names(newest)).containsExactlyInAnyOrder("c3", "b3");
         assertThat(names(claim(instanceNo, 10))).containsExactlyInAnyOrder("a3", "c2");
@@ -123,7 +124,8 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
 
     @Test
     void without_an_order_each_item_is_claimed_once() {
-        long instanceNo = registerAndEnqueue(InstanceSpec.of("bag").policy(Policy.RANDOM).inFlight(3));
+        long instanceNo =
+                registerAndEnqueue(InstanceSpec.of("bag").policy(Policy.RANDOM).inFlight(3));
         Set<String> seen = new HashSet<>();
         for (int i = 0; i < 3; i++) {
             List<Claim> some = claim(instanceNo, 10);

@@ -106,7 +106,8 @@ abstract class CursorContract<T> extends StoreFixture<T> {
 
         assertThat(all)
                 .containsExactly(
-                        new Holding(a, AppendBuilder.asset("a"), 2, false), new Holding(b, AppendBuilder.asset("b"), 1, false));
+                        new Holding(a, AppendBuilder.asset("a"), 2, false),
+                        new Holding(b, AppendBuilder.asset("b"), 1, false));
         assertThat(store.attachments().holdings(child("search"), 0, 1)).isEqualTo(all.subList(0, 1));
         assertThat(store.attachments().holdings(child("search"), a, 10)).isEqualTo(all.subList(1, 2));
         assertThat(store.attachments().holdings(child("table"), 0, 10)).isEmpty();
@@ -304,15 +305,22 @@ abstract class CursorContract<T> extends StoreFixture<T> {
 
     @Test
     void the_applied_version_is_found_by_entity_name() throws Exception {
-        appended(AppendBuilder.to("a").event(route(assets(0))), AppendBuilder.to("b").event(route(assets(0))));
+        appended(
+                AppendBuilder.to("a").event(route(assets(0))),
+                AppendBuilder.to("b").event(route(assets(0))));
         placed(new PollBuilder(takeLane()));
         long no = read(assets(0)).get(0).entityNo();
-        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a"))).isEqualTo(Gate.OPEN);
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a")))
+                .isEqualTo(Gate.OPEN);
         store.cursors().advance(gating(0, 1, Map.of(no, 1L), Map.of()));
-        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a"))).isEqualTo(new Gate(1, false));
-        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("b"))).isEqualTo(Gate.OPEN);
-        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("none"))).isEqualTo(Gate.OPEN);
-        assertThat(store.cursors().gate(child("table"), AppendBuilder.asset("a"))).isEqualTo(Gate.OPEN);
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a")))
+                .isEqualTo(new Gate(1, false));
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("b")))
+                .isEqualTo(Gate.OPEN);
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("none")))
+                .isEqualTo(Gate.OPEN);
+        assertThat(store.cursors().gate(child("table"), AppendBuilder.asset("a")))
+                .isEqualTo(Gate.OPEN);
         Layout.Attachment before = child("search");
         store.attachments().detach("search");
         assertThat(store.cursors().gate(before, AppendBuilder.asset("a")))

@@ -132,7 +132,10 @@ abstract class EntityContract<T> extends StoreFixture<T> {
         long version = store.appends().inTransaction(tx -> {
             append(tx, AppendBuilder.to("a").event(route(assets(0))));
             harness.put(tx, "row", "1");
-            return store.appends().find(tx, AppendBuilder.asset("a")).orElseThrow().version();
+            return store.appends()
+                    .find(tx, AppendBuilder.asset("a"))
+                    .orElseThrow()
+                    .version();
         });
         assertThat(version).isEqualTo(1);
         assertThat(find("a")).isPresent();

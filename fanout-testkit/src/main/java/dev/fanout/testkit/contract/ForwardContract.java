@@ -107,7 +107,8 @@ abstract class ForwardContract<T> extends StoreFixture<T> {
     @Test
     void a_repeated_checkpoint_forwards_nothing() {
         store.cursors().advance(forwarding(0, 0, 1, 2));
-        assertThatThrownBy(() -> store.cursors().advance(forwarding(0, 0, 1, 2))).isInstanceOf(ForgottenException.class);
+        assertThatThrownBy(() -> store.cursors().advance(forwarding(0, 0, 1, 2)))
+                .isInstanceOf(ForgottenException.class);
         assertThat(waiting()).isEqualTo(3);
     }
 
@@ -166,13 +167,16 @@ abstract class ForwardContract<T> extends StoreFixture<T> {
     }
 
     private Advance forwarding(int checkpoint, int... positions) {
-        return forwarding(checkpoint, Arrays.stream(positions).mapToObj(records::get).toArray(LogRecord[]::new));
+        return forwarding(
+                checkpoint, Arrays.stream(positions).mapToObj(records::get).toArray(LogRecord[]::new));
     }
 
     private Advance forwarding(int checkpoint, LogRecord... forwarded) {
         return checkpoint(
                 checkpoint,
-                Arrays.stream(forwarded).map(one -> forward(one, route(audit()))).toList());
+                Arrays.stream(forwarded)
+                        .map(one -> forward(one, route(audit())))
+                        .toList());
     }
 
     /** Builds the nth checkpoint, as if each had advanced by one position. */

@@ -124,7 +124,8 @@ abstract class FrontierContract<T> extends StoreFixture<T> {
         Lease stale = takeLane();
         appended(AppendBuilder.to("a").event(route(assets(0))));
         takeOver(stale);
-        assertThatThrownBy(() -> publish(new PollBuilder(stale).beyond(9).full())).isInstanceOf(FencedException.class);
+        assertThatThrownBy(() -> publish(new PollBuilder(stale).beyond(9).full()))
+                .isInstanceOf(FencedException.class);
         assertThat(store.outbox().frontier(PollBuilder.LANE)).isEqualTo(Frontier.START);
     }
 
@@ -148,8 +149,8 @@ abstract class FrontierContract<T> extends StoreFixture<T> {
     @Test
     void a_frontier_of_publications_that_the_log_does_not_hold_is_not_kept() {
         Lease lease = takeLane();
-        assertThatThrownBy(
-                        () -> store.outbox().keep(lease, PollBuilder.LANE, new Frontier(7, List.of()), Map.of(assets(0), 1L)))
+        assertThatThrownBy(() ->
+                        store.outbox().keep(lease, PollBuilder.LANE, new Frontier(7, List.of()), Map.of(assets(0), 1L)))
                 .isInstanceOf(ForgottenException.class);
         assertThat(store.outbox().frontier(PollBuilder.LANE)).isEqualTo(Frontier.START);
     }

@@ -151,8 +151,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     }
 
     @Test
-    void earlier_gates_are_kept_until_the_rebuild_is_done_and_the_cursor_has_passed_them()
-            throws Exception {
+    void earlier_gates_are_kept_until_the_rebuild_is_done_and_the_cursor_has_passed_them() throws Exception {
         Attachment before = deliverAhead();
         long entity = entityNo();
         assertThat(earlier(0)).isEqualTo(Earlier.NOTHING);
@@ -362,6 +361,8 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         assertThat(history.proceed(takeFree("rebuild/search"), running(), State.FILLING))
                 .isTrue();
         assertThat(stored("search").needsRebuild()).isFalse();
-        assertThat(history.emptied(lease, rebuild)).as("the generation no longer serves").isFalse();
+        assertThat(history.emptied(lease, rebuild))
+                .as("the generation no longer serves")
+                .isFalse();
     }
 }

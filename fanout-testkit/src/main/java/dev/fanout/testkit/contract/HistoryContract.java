@@ -64,8 +64,12 @@ abstract class HistoryContract<T> extends AttachmentFixture<T> {
         assertThat(page.more()).isTrue();
         assertThat(page.version()).isEqualTo(2);
         assertThat(versions(read(2, 10, 16))).containsExactly(3L, 4L);
-        assertThat(versions(read(4, 10, 1))).as("the first event ignores the byte limit").containsExactly(5L);
-        assertThat(read(3, 2, 1_000).more()).as("the page ends with the last event").isFalse();
+        assertThat(versions(read(4, 10, 1)))
+                .as("the first event ignores the byte limit")
+                .containsExactly(5L);
+        assertThat(read(3, 2, 1_000).more())
+                .as("the page ends with the last event")
+                .isFalse();
         assertThat(read(5, 10, 1_000)).isEqualTo(new Page(List.of(), 0, 0, 0, false));
     }
 
@@ -108,10 +112,14 @@ abstract class HistoryContract<T> extends AttachmentFixture<T> {
         assertThat(history.prune(later, 0, 1).events()).isEqualTo(1);
         assertThat(history.prune(later, 0, 10).events()).isEqualTo(1);
         assertThat(history.prune(later, 0, 10).events()).isZero();
-        assertThat(history.pruned()).as("the pruned event belonged to no stream").isEmpty();
+        assertThat(history.pruned())
+                .as("the pruned event belonged to no stream")
+                .isEmpty();
         assertThat(store.log().event(AppendBuilder.asset("1"), 2)).isEmpty();
         assertThat(store.log().event(AppendBuilder.asset("1"), 3)).isPresent();
-        assertThat(store.log().event(AppendBuilder.asset("2"), 1)).as("in the outbox").isPresent();
+        assertThat(store.log().event(AppendBuilder.asset("2"), 1))
+                .as("in the outbox")
+                .isPresent();
         placed(new PollBuilder(takeLane()));
         assertThat(history.prune(later, 0, 10).events()).as("in the log").isZero();
     }

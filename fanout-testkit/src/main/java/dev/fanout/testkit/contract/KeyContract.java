@@ -22,7 +22,8 @@ abstract class KeyContract<T> extends StoreFixture<T> {
 
     @Test
     void a_repeat_returns_the_events_of_the_first_and_writes_nothing() throws Exception {
-        AppendBuilder first = AppendBuilder.to("a").key("cmd-1").event(route(assets(0))).event(route(assets(0)));
+        AppendBuilder first =
+                AppendBuilder.to("a").key("cmd-1").event(route(assets(0))).event(route(assets(0)));
         appended(AppendBuilder.to("a").event());
         assertThat(appended(first)).containsExactly(written(3));
         assertThat(appended(repeat())).containsExactly(repeated(first, 2));
@@ -59,7 +60,8 @@ abstract class KeyContract<T> extends StoreFixture<T> {
 
     @Test
     void a_repeat_ignores_its_expected_version() throws Exception {
-        AppendBuilder first = AppendBuilder.to("a").key("cmd-1").expecting(0).sourceVersion(1).event();
+        AppendBuilder first =
+                AppendBuilder.to("a").key("cmd-1").expecting(0).sourceVersion(1).event();
         appended(first);
         appended(AppendBuilder.to("a").event());
         assertThat(appended(repeat().expecting(0).sourceVersion(1))).containsExactly(repeated(first, 1));

@@ -75,7 +75,8 @@ abstract class LaneContract<T> extends StoreFixture<T> {
     @Test
     void each_lane_allocates_its_own_ids_in_append_order() throws Exception {
         for (int i = 0; i < 3; i++) {
-            appended(AppendBuilder.to("a").event(onBulk()), AppendBuilder.to("b").event(route(assets(0)), onBulk()));
+            appended(
+                    AppendBuilder.to("a").event(onBulk()), AppendBuilder.to("b").event(route(assets(0)), onBulk()));
         }
         List<Placed> here = placed(new PollBuilder(takeLane()));
         List<Placed> there = placed(new PollBuilder(take("lane/" + BULK)).of(BULK));
@@ -105,7 +106,9 @@ abstract class LaneContract<T> extends StoreFixture<T> {
 
     @Test
     void a_batch_on_two_lanes_wakes_both_relays() throws Exception {
-        appended(AppendBuilder.to("a").event(route(assets(0))), AppendBuilder.to("b").event(onBulk()));
+        appended(
+                AppendBuilder.to("a").event(route(assets(0))),
+                AppendBuilder.to("b").event(onBulk()));
         assertThat(receivedBoth()).containsExactlyInAnyOrder("appended " + PollBuilder.LANE, "appended " + BULK);
     }
 

@@ -144,14 +144,14 @@ abstract class OpenContract<T> extends StoreFixture<T> {
     void a_child_that_is_declared_again_keeps_its_cursor() throws Exception {
         publishTwo();
         Lease lease = take("child/search/0");
-        Cursor stood = Cursor.START.next(1, new Counts(1, 0, 0, 0, 0, 0, 0));
+        Cursor saved = Cursor.START.next(1, new Counts(1, 0, 0, 0, 0, 0, 0));
         store.cursors()
                 .advance(new Advance(
                         lease,
                         child("search"),
                         0,
                         Cursor.START,
-                        stood,
+                        saved,
                         Map.of(),
                         Map.of(),
                         Parking.NONE,
@@ -159,7 +159,7 @@ abstract class OpenContract<T> extends StoreFixture<T> {
                         Optional.empty()));
         Layout.Attachment again = attach("search", false);
         assertThat(again).isEqualTo(child("search"));
-        assertThat(store.cursors().cursor(again, 0)).isEqualTo(stood);
+        assertThat(store.cursors().cursor(again, 0)).isEqualTo(saved);
     }
 
     @Test

@@ -79,7 +79,10 @@ abstract class OutboxContract<T> extends StoreFixture<T> {
 
     @Test
     void a_poll_publishes_no_more_than_its_limit_and_the_lowest_ids_first() throws Exception {
-        appended(AppendBuilder.to("a").event(route(assets(0))).event(route(assets(0))).event(route(assets(0))));
+        appended(AppendBuilder.to("a")
+                .event(route(assets(0)))
+                .event(route(assets(0)))
+                .event(route(assets(0))));
         PollBuilder poll = new PollBuilder(takeLane()).limit(2);
         List<Placed> first = placed(poll);
         assertThat(positions(first, assets(0))).containsExactly(0L, 1L);

@@ -53,11 +53,14 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
 
     @Test
     void a_parked_entity_is_reported_with_or_without_a_gate() {
-        checkpoint(Map.of(a, 1L), new Parking(List.of(blocked(a, 2), blocked(b, 1)), List.of(parkedEvent(2)), List.of()));
+        checkpoint(
+                Map.of(a, 1L), new Parking(List.of(blocked(a, 2), blocked(b, 1)), List.of(parkedEvent(2)), List.of()));
         assertThat(store.cursors().gates(child("search"), List.of(a, b, 99L)))
                 .isEqualTo(Map.of(a, new Gate(1, true), b, new Gate(0, true)));
-        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a"))).isEqualTo(new Gate(1, true));
-        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("b"))).isEqualTo(new Gate(0, true));
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a")))
+                .isEqualTo(new Gate(1, true));
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("b")))
+                .isEqualTo(new Gate(0, true));
         assertThat(store.cursors().gates(child("table"), List.of(a, b))).isEmpty();
     }
 
@@ -98,7 +101,8 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
 
     @Test
     void history_keeps_parked_events_indefinitely_and_no_others_for_their_sake() throws Exception {
-        checkpoint(Map.of(a, 1L), new Parking(List.of(blocked(a, 2)), List.of(parkedEvent(2), parkedEvent(3)), List.of()));
+        checkpoint(
+                Map.of(a, 1L), new Parking(List.of(blocked(a, 2)), List.of(parkedEvent(2), parkedEvent(3)), List.of()));
         appended(AppendBuilder.to("b").event(route(assets(0))));
         appended(AppendBuilder.to("b").event(route(assets(0))));
         placed(new PollBuilder(takeLane()));
@@ -139,7 +143,9 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         checkpoint(Map.of(), new Parking(List.of(blocked(b, 1)), List.of(parkedEvent(1)), List.of()));
         checkpoint(Map.of(), new Parking(List.of(blocked(a, 1)), List.of(parkedEvent(0), parkedEvent(2)), List.of()));
         List<ParkedEntity> listed = store.parked().list(child("search"), 10);
-        assertThat(listed).extracting(ParkedEntity::entity).containsExactly(AppendBuilder.asset("b"), AppendBuilder.asset("a"));
+        assertThat(listed)
+                .extracting(ParkedEntity::entity)
+                .containsExactly(AppendBuilder.asset("b"), AppendBuilder.asset("a"));
         assertThat(listed.get(1).event()).isEqualTo(records.get(0).event().id());
         assertThat(listed.get(1).waiting()).isEqualTo(2);
         assertThat(listed.get(1).attempts()).isEqualTo(3);
@@ -152,12 +158,16 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         parkAll();
         checkpoint(Map.of(a, 2L), freeing(new Freed(a, 2, false)));
         assertThat(events(a, 10, 1_000)).containsExactly(records.get(3));
-        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a"))).isEqualTo(new Gate(2, true));
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a")))
+                .isEqualTo(new Gate(2, true));
         checkpoint(Map.of(a, 3L), freeing(new Freed(a, Long.MAX_VALUE, true)));
         assertThat(events(a, 10, 1_000)).isEmpty();
-        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a"))).isEqualTo(new Gate(3, false));
+        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("a")))
+                .isEqualTo(new Gate(3, false));
         assertThat(events(b, 10, 1_000)).hasSize(1);
-        assertThat(store.cursors().gate(child("search"), AppendBuilder.asset("b")).parked())
+        assertThat(store.cursors()
+                        .gate(child("search"), AppendBuilder.asset("b"))
+                        .parked())
                 .isTrue();
     }
 

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 /** Tests queue instances and enqueueing. */
 abstract class QueueContract<T> extends StoreFixture<T> {
 
-    private static final String INSTANCES = "lines";
+    private static final String QUEUE = "jobs";
 
     private Queues queues;
     private Attachment queue;
@@ -56,17 +56,17 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     @BeforeEach
     void attachAndPublish() throws Exception {
         queues = store.queues();
-        store.attachments().attach(new Declaration.Child(INSTANCES, "assets", "QUEUE", true, "00000000000000c1"));
-        queue = store.leases().survey().layout().attachment(INSTANCES).orElseThrow();
+        store.attachments().attach(new Declaration.Child(QUEUE, "assets", "QUEUE", true, "00000000000000c1"));
+        queue = store.leases().survey().layout().attachment(QUEUE).orElseThrow();
         for (int i = 0; i < 4; i++) {
             appended(AppendBuilder.to("1").event(route(assets(0))));
         }
         placed(new PollBuilder(takeLane()));
-        lease = take("child/lines/0");
+        lease = take("child/jobs/0");
     }
 
     private int register(InstanceSpec... specs) {
-        return queues.register(INSTANCES, registrations(specs)).orElseThrow();
+        return queues.register(QUEUE, registrations(specs)).orElseThrow();
     }
 
     private static List<Registration> registrations(InstanceSpec... specs) {
@@ -77,7 +77,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     }
 
     private Subscription stored(String id) {
-        return queues.changes(INSTANCES, 0, 100).stream()
+        return queues.changes(QUEUE, 0, 100).stream()
                 .filter(one -> one.id().equals(id) && !one.removed())
                 .findFirst()
                 .orElseThrow();
@@ -100,9 +100,9 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     void an_instance_belongs_to_its_tenant() {
         assertThat(register(InstanceSpec.of("one", "a"), InstanceSpec.of("other", "a")))
                 .isEqualTo(2);
-        assertThat(queues.remove(INSTANCES, "one", "a")).isTrue();
-        assertThat(queues.list(INSTANCES, "one", 10)).isEmpty();
-        assertThat(queues.list(INSTANCES, "other", 10)).hasSize(1);
+        assertThat(queues.remove(QUEUE, "one", "a")).isTrue();
+        assertThat(queues.list(QUEUE, "one", 10)).isEmpty();
+        assertThat(queues.list(QUEUE, "other", 10)).hasSize(1);
     }
 
     @Test
@@ -111,16 +111,16 @@ abstract class QueueContract<T> extends StoreFixture<T> {
                 .isEqualTo(OptionalInt.empty());
         assertThat(queues.register("search", registrations(InstanceSpec.of("a"))))
                 .isEqualTo(OptionalInt.empty());
-        store.attachments().detach(INSTANCES);
-        assertThat(queues.register(INSTANCES, registrations(InstanceSpec.of("a")))).isEqualTo(OptionalInt.empty());
+        store.attachments().detach(QUEUE);
+        assertThat(queues.register(QUEUE, registrations(InstanceSpec.of("a")))).isEqualTo(OptionalInt.empty());
     }
 
     @Test
     void instances_of_a_queue_that_was_detached_stay() {
         register(InstanceSpec.of("a"));
-        store.attachments().detach(INSTANCES);
-        assertThat(queues.remove(INSTANCES, EntityRef.DEFAULT_TENANT, "a")).isFalse();
-        assertThat(queues.list(INSTANCES, EntityRef.DEFAULT_TENANT, 10)).hasSize(1);
+        store.attachments().detach(QUEUE);
+        assertThat(queues.remove(QUEUE, EntityRef.DEFAULT_TENANT, "a")).isFalse();
+        assertThat(queues.list(QUEUE, EntityRef.DEFAULT_TENANT, 10)).hasSize(1);
     }
 
     @Test
@@ -140,16 +140,16 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     @Test
     void changes_come_in_pages_in_their_order_and_removals_are_among_them() {
         register(InstanceSpec.of("a"), InstanceSpec.of("b"), InstanceSpec.of("c"));
-        List<Subscription> first = queues.changes(INSTANCES, 0, 2);
-        List<Subscription> rest = queues.changes(INSTANCES, first.get(1).change(), 2);
+        List<Subscription> first = queues.changes(QUEUE, 0, 2);
+        List<Subscription> rest = queues.changes(QUEUE, first.get(1).change(), 2);
         assertThat(first).hasSize(2).extracting(Subscription::change).isSorted();
         assertThat(rest).hasSize(1);
 
         long known = rest.get(0).change();
-        assertThat(queues.changes(INSTANCES, known, 2)).isEmpty();
-        assertThat(queues.remove(INSTANCES, EntityRef.DEFAULT_TENANT, "b")).isTrue();
-        assertThat(queues.remove(INSTANCES, EntityRef.DEFAULT_TENANT, "b")).isFalse();
-        assertThat(queues.changes(INSTANCES, known, 2)).singleElement().satisfies(one -> {
+        assertThat(queues.changes(QUEUE, known, 2)).isEmpty();
+        assertThat(queues.remove(QUEUE, EntityRef.DEFAULT_TENANT, "b")).isTrue();
+        assertThat(queues.remove(QUEUE, EntityRef.DEFAULT_TENANT, "b")).isFalse();
+        assertThat(queues.changes(QUEUE, known, 2)).singleElement().satisfies(one -> {
             assertThat(one.id()).isEqualTo("b");
             assertThat(one.removed()).isTrue();
         });
@@ -166,9 +166,9 @@ abstract class QueueContract<T> extends StoreFixture<T> {
                 .configJson("{}");
         register(spec, InstanceSpec.of("acme", "b"));
 
-        assertThat(queues.list(INSTANCES, "acme", 1)).containsExactly(new Instance(spec, State.FLOWING, null, 0, 0));
-        assertThat(queues.functions()).isEqualTo(Map.of(INSTANCES, Set.of("mentions")));
-        queues.remove(INSTANCES, "acme", "a");
+        assertThat(queues.list(QUEUE, "acme", 1)).containsExactly(new Instance(spec, State.FLOWING, null, 0, 0));
+        assertThat(queues.functions()).isEqualTo(Map.of(QUEUE, Set.of("mentions")));
+        queues.remove(QUEUE, "acme", "a");
         assertThat(queues.functions()).isEmpty();
     }
 
@@ -204,7 +204,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
         assertThatThrownBy(() -> store.cursors().advance(stale)).isInstanceOf(FencedException.class);
         assertThat(queues.depths(List.of(a), 10)).isEqualTo(Map.of(a, 0));
 
-        queues.remove(INSTANCES, EntityRef.DEFAULT_TENANT, "a");
+        queues.remove(QUEUE, EntityRef.DEFAULT_TENANT, "a");
         store.cursors().advance(checkpoint(1, items(a, 0)));
         assertThat(queues.depths(List.of(a), 10)).isEqualTo(Map.of(a, 0));
         assertThat(store.cursors().cursor(queue, 0).position()).isEqualTo(1);
@@ -224,7 +224,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
         Behind failing = new Behind(late.no(), 2, State.FAILING, late.change(), 5, "broken");
         store.cursors().advance(checkpoint(3, new Enqueued(List.of(), List.of(failing), Set.of())));
         assertThat(queues.behind(queue, 0)).containsExactly(failing);
-        assertThat(queues.list(INSTANCES, EntityRef.DEFAULT_TENANT, 1))
+        assertThat(queues.list(QUEUE, EntityRef.DEFAULT_TENANT, 1))
                 .singleElement()
                 .satisfies(one -> assertThat(one.state()).isEqualTo(State.FAILING))
                 .satisfies(one -> assertThat(one.cause()).isEqualTo("broken"));
@@ -251,7 +251,8 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     void a_start_time_before_removed_records_is_refused_and_nothing_is_stored() {
         List<LogRecord> records = read(assets(0));
         Lease retentionLease = take("retention");
-        store.retention().remove(retentionLease, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
+        store.retention()
+                .remove(retentionLease, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
         Instant first = records.get(0).committedAt();
 
         assertThatThrownBy(() ->
@@ -262,7 +263,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
                     assertThat(register(InstanceSpec.of("then").since(refused.oldest())))
                             .isEqualTo(1);
                 });
-        assertThat(queues.list(INSTANCES, EntityRef.DEFAULT_TENANT, 10)).hasSize(1);
+        assertThat(queues.list(QUEUE, EntityRef.DEFAULT_TENANT, 10)).hasSize(1);
         register(InstanceSpec.of("what there is").fromBeginning());
         assertThat(queues.behind(queue, 0)).extracting(Behind::position).contains(2L);
     }
@@ -277,7 +278,8 @@ abstract class QueueContract<T> extends StoreFixture<T> {
         store.cursors().advance(checkpoint(0, new Enqueued(items(slow, 0).items(), List.of(current), Set.of())));
 
         Lease retentionLease = take("retention");
-        store.retention().remove(retentionLease, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
+        store.retention()
+                .remove(retentionLease, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
         assertThat(read(assets(0))).extracting(LogRecord::position).containsExactly(2L, 3L);
         assertThat(queues.behind(queue, 0)).containsExactly(current);
         for (int again = 0; again < 2; again++) {
@@ -313,10 +315,10 @@ abstract class QueueContract<T> extends StoreFixture<T> {
         register(InstanceSpec.of("a"));
         Enqueued all = items(stored("a").no(), positions);
         store.cursors().advance(checkpoint(4, all));
-        store.attachments().detach(INSTANCES);
-        store.attachments().attach(new Declaration.Child(INSTANCES, "assets", "QUEUE", true, "00000000000000c2"));
-        queue = store.leases().survey().layout().attachment(INSTANCES).orElseThrow();
-        lease = take("child/lines/0");
+        store.attachments().detach(QUEUE);
+        store.attachments().attach(new Declaration.Child(QUEUE, "assets", "QUEUE", true, "00000000000000c2"));
+        queue = store.leases().survey().layout().attachment(QUEUE).orElseThrow();
+        lease = take("child/jobs/0");
         return all;
     }
 
@@ -350,7 +352,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
         // the detach, four records, one item in retry backoff and three waiting, four delivered entries, three
         // instances
         assertThat(removed).containsExactly(0L, 3L, 1L, 1L, 3L, 3L, 1L, 3L);
-        assertThat(queues.changes(INSTANCES, 0, 10)).isEmpty();
+        assertThat(queues.changes(QUEUE, 0, 10)).isEmpty();
         assertThat(queues.depths(List.of(a), 10)).isEqualTo(Map.of(a, 0));
     }
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 /** Fixture with a queue on the assets stream. Tests enqueue items directly. */
 abstract class QueueFixture<T> extends StoreFixture<T> {
 
-    static final String QUEUE = "lines";
+    static final String QUEUE = "jobs";
     static final String TENANT = EntityRef.DEFAULT_TENANT;
     static final Duration MINUTE = Duration.ofMinutes(1);
 
@@ -54,7 +54,7 @@ abstract class QueueFixture<T> extends StoreFixture<T> {
             }
         }
         placed(new PollBuilder(takeLane()));
-        lease = take("child/lines/0");
+        lease = take("child/jobs/0");
     }
 
     /** Registers an instance, enqueues all events for it and returns the number of its instance queue. */

@@ -110,7 +110,9 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
             assertThat(latest().state()).isIn(State.CANCELLED, State.DROPPING);
             attachments.attach(child("search", "assets", true));
             if (order.equals(IN_PLACE)) {
-                assertThat(history.begin(IN_PLACE)).as("another rebuild may begin").isTrue();
+                assertThat(history.begin(IN_PLACE))
+                        .as("another rebuild may begin")
+                        .isTrue();
                 history.cancel("search");
             }
         }
@@ -136,7 +138,9 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
                 .hasMessageContainingAll("below", "to-audit", "attach");
 
         attachments.attach(publishing("instead", "assets", "audit"));
-        assertThat(history.begin(below)).as("another child publishes to the stream").isTrue();
+        assertThat(history.begin(below))
+                .as("another child publishes to the stream")
+                .isTrue();
     }
 
     private static Declaration.Child publishing(String name, String from, String to) {
@@ -387,7 +391,7 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
     @Test
     void a_store_that_may_hold_lost_events_stays_marked_after_a_restore_during_the_rebuild() {
         history.begin(IN_PLACE);
-        store.attachments().restored("told", true);
+        store.attachments().restored("manual", true);
         Lease lead = take("rebuild/search");
         history.proceed(lead, running(), State.EMPTYING);
         complete(running(), takeFree("child/search/0"), 0);

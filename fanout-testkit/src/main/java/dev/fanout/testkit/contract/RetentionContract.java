@@ -63,13 +63,15 @@ abstract class RetentionContract<T> extends StoreFixture<T> {
         publish(3);
         Instant published = read(assets(0)).get(0).committedAt();
 
-        assertThat(retention.remove(retentionLease, assets(0), 0, published, 100)).isEqualTo(new Batch(0, 0));
+        assertThat(retention.remove(retentionLease, assets(0), 0, published, 100))
+                .isEqualTo(new Batch(0, 0));
         assertThat(positions()).hasSize(3);
     }
 
     @Test
     void an_empty_partition_has_nothing_to_remove() {
-        assertThat(retention.remove(retentionLease, assets(1), 0, retention.now().plus(HOUR), 100))
+        assertThat(retention.remove(
+                        retentionLease, assets(1), 0, retention.now().plus(HOUR), 100))
                 .isEqualTo(new Batch(0, 0));
     }
 
@@ -78,8 +80,8 @@ abstract class RetentionContract<T> extends StoreFixture<T> {
         publish(3);
         takeOver(retentionLease);
 
-        assertThatThrownBy(() ->
-                        retention.remove(retentionLease, assets(0), 0, retention.now().plus(HOUR), 100))
+        assertThatThrownBy(() -> retention.remove(
+                        retentionLease, assets(0), 0, retention.now().plus(HOUR), 100))
                 .isInstanceOf(FencedException.class);
         assertThat(positions()).hasSize(3);
     }

@@ -89,7 +89,7 @@ public abstract class StoreContract<T> {
 
     /** Log reads. */
     @Nested
-    class Reading extends LogContract<T> {
+    class ReadingLog extends LogContract<T> {
         @Override
         Harness<T> newHarness() throws Exception {
             return harness();

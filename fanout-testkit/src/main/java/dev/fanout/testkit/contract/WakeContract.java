@@ -90,7 +90,10 @@ abstract class WakeContract<T> extends StoreFixture<T> {
     void an_append_of_another_node_while_the_lane_is_held_is_silent_too() throws Exception {
         hold();
         T tx = harness.begin();
-        other.appends().append(tx, List.of(AppendBuilder.to("a").event(route(assets(0))).build()));
+        other.appends()
+                .append(
+                        tx,
+                        List.of(AppendBuilder.to("a").event(route(assets(0))).build()));
         harness.commit(tx);
         assertThat(received()).isEmpty();
     }
@@ -153,7 +156,9 @@ abstract class WakeContract<T> extends StoreFixture<T> {
 
     @Test
     void a_publication_is_announced_to_other_nodes_on_request() throws Exception {
-        appended(AppendBuilder.to("a").event(route(assets(0))), AppendBuilder.to("b").event(route(assets(0))));
+        appended(
+                AppendBuilder.to("a").event(route(assets(0))),
+                AppendBuilder.to("b").event(route(assets(0))));
         PollBuilder poll = new PollBuilder(takeLane()).limit(1);
         other.outbox().publish(poll.build());
         assertThat(received()).doesNotContain("published");
@@ -182,7 +187,10 @@ abstract class WakeContract<T> extends StoreFixture<T> {
         Store<T> loud = harness.connect();
         loud.open(declaration(Settings.defaults().wakeMode(WakeMode.ALWAYS)));
         T tx = harness.begin();
-        loud.appends().append(tx, List.of(AppendBuilder.to("a").event(route(assets(0))).build()));
+        loud.appends()
+                .append(
+                        tx,
+                        List.of(AppendBuilder.to("a").event(route(assets(0))).build()));
         harness.commit(tx);
         assertThat(received()).containsExactly(APPENDED);
     }
@@ -192,7 +200,10 @@ abstract class WakeContract<T> extends StoreFixture<T> {
         Store<T> quiet = harness.connect();
         quiet.open(declaration(Settings.defaults().wakeMode(WakeMode.NEVER)));
         T tx = harness.begin();
-        quiet.appends().append(tx, List.of(AppendBuilder.to("a").event(route(assets(0))).build()));
+        quiet.appends()
+                .append(
+                        tx,
+                        List.of(AppendBuilder.to("a").event(route(assets(0))).build()));
         harness.commit(tx);
         assertThat(received()).isEmpty();
         assertThat(waiting()).isEqualTo(1);

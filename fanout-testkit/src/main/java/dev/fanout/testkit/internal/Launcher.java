@@ -58,8 +58,8 @@ public record Launcher(List<String> prefix, boolean asNobody) {
 
     /** Returns the prefix that kills a child JVM when its parent exits, or an empty list if unsupported. */
     public static List<String> tiedToParent() {
-        List<String> words = pdeathsig("KILL");
-        return isLinux() && new Launcher(words, false).works() ? words : List.of();
+        List<String> command = pdeathsig("KILL");
+        return isLinux() && new Launcher(command, false).works() ? command : List.of();
     }
 
     /** Returns the command with the prefix added. */
@@ -68,7 +68,7 @@ public record Launcher(List<String> prefix, boolean asNobody) {
     }
 
     /** Recursively transfers ownership of the path to the user that the program runs as. */
-    public void handOver(Path path) {
+    public void transferOwnership(Path path) {
         if (!asNobody) {
             return;
         }

@@ -112,7 +112,7 @@ public final class PostgresBinaries {
             if (standby) {
                 Files.createFile(directory.resolve("standby.signal"));
             }
-            launcher.handOver(directory);
+            launcher.transferOwnership(directory);
         } catch (IOException e) {
             throw new UncheckedIOException("Could not copy the empty cluster to " + directory, e);
         }
@@ -147,7 +147,7 @@ public final class PostgresBinaries {
 
     private void initdb() throws IOException {
         Path cluster = Files.createDirectory(home.resolve("cluster"));
-        launcher.handOver(cluster);
+        launcher.transferOwnership(cluster);
         List<String> initdb = launcher.launching(List.of(
                 program("initdb").toString(),
                 "-D",
@@ -163,7 +163,8 @@ public final class PostgresBinaries {
                 "--no-instructions"));
         Command.Result result = Command.run(initdb, environment(), INITDB_LIMIT);
         if (result.exitCode() != 0) {
-            throw new IllegalStateException(initdb + " failed with exit code " + result.exitCode() + ":\n" + result.output());
+            throw new IllegalStateException(
+                    initdb + " failed with exit code " + result.exitCode() + ":\n" + result.output());
         }
     }
 

@@ -73,7 +73,9 @@ final class AppendPlan {
         long version = events.get(events.size() - 1).version();
         planned.events.addAll(events);
         planned.rows.put(append.entity(), after(append, before, no, version));
-        append.key().ifPresent(key -> planned.keys.put(new EntityTable.IdempotencyKey(append.entity(), key), repeat(events)));
+        append.key()
+                .ifPresent(
+                        key -> planned.keys.put(new EntityTable.IdempotencyKey(append.entity(), key), repeat(events)));
         return new Result.Written(version);
     }
 
@@ -100,7 +102,8 @@ final class AppendPlan {
         return events;
     }
 
-    private static EntityTable.EntityRow after(EntityAppend append, Optional<EntityTable.EntityRow> before, long no, long version) {
+    private static EntityTable.EntityRow after(
+            EntityAppend append, Optional<EntityTable.EntityRow> before, long no, long version) {
         OptionalLong source = append.sourceVersion().isPresent()
                 ? append.sourceVersion()
                 : before.map(EntityTable.EntityRow::sourceVersion).orElse(OptionalLong.empty());
@@ -111,7 +114,8 @@ final class AppendPlan {
     /**
      * Computes the new state. A tombstone clears earlier state; an entity whose latest event is a tombstone has none.
      */
-    private static Optional<String> state(EntityAppend append, Optional<EntityTable.EntityRow> before, boolean deleted) {
+    private static Optional<String> state(
+            EntityAppend append, Optional<EntityTable.EntityRow> before, boolean deleted) {
         if (deleted) {
             return Optional.empty();
         }

@@ -11,7 +11,15 @@ final class AttachmentCopies {
 
     static Attachment renewed(Attachment original, int no, String name, int generation, String epoch) {
         return new Attachment(
-                no, name, original.kind(), original.stream(), epoch, original.paused(), original.delay(), original.target(), generation);
+                no,
+                name,
+                original.kind(),
+                original.stream(),
+                epoch,
+                original.paused(),
+                original.delay(),
+                original.target(),
+                generation);
     }
 
     static Attachment delayed(Attachment original, Duration delay) {

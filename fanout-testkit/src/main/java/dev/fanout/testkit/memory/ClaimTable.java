@@ -57,7 +57,9 @@ final class ClaimTable {
 
         @Override
         public int compareTo(ItemKey other) {
-            return instanceNo == other.instanceNo ? Long.compare(no, other.no) : Long.compare(instanceNo, other.instanceNo);
+            return instanceNo == other.instanceNo
+                    ? Long.compare(no, other.no)
+                    : Long.compare(instanceNo, other.instanceNo);
         }
 
         /** Returns the rows of an instance queue, by item number. */
@@ -67,7 +69,14 @@ final class ClaimTable {
     }
 
     /** An unacknowledged item that was moved out of its instance queue. */
-    record UnsettledItem(QueuedItem item, ItemState itemState, Instant due, int attempts, int failures, String cause, Instant since) {
+    record UnsettledItem(
+            QueuedItem item,
+            ItemState itemState,
+            Instant due,
+            int attempts,
+            int failures,
+            String cause,
+            Instant since) {
 
         private UnsettledItem to(ItemState other, Instant when) {
             return new UnsettledItem(item, other, when, attempts, failures, cause, since);
@@ -95,7 +104,9 @@ final class ClaimTable {
         return queues.instance(instanceNo)
                         .filter(instanceRow -> instanceRow.spec().policy() == Policy.FIFO)
                         .isPresent()
-                && queues.items(instanceNo).headMap(last.getOrDefault(instanceNo, 0L), true).isEmpty()
+                && queues.items(instanceNo)
+                        .headMap(last.getOrDefault(instanceNo, 0L), true)
+                        .isEmpty()
                 && of(instanceNo).allMatch(entry -> entry.itemState() == ItemState.DEAD);
     }
 
@@ -105,10 +116,13 @@ final class ClaimTable {
                 .orElseGet(List::of);
     }
 
-    private List<Claim> claim(long instanceNo, InstanceSpec spec, int maxItems, Instant until, int attempts, Instant now) {
+    private List<Claim> claim(
+            long instanceNo, InstanceSpec spec, int maxItems, Instant until, int attempts, Instant now) {
         expireLeases(instanceNo, attempts, now);
         long busy = inFlight(instanceNo).size()
-                + of(instanceNo).filter(entry -> entry.itemState() == ItemState.IN_FLIGHT).count();
+                + of(instanceNo)
+                        .filter(entry -> entry.itemState() == ItemState.IN_FLIGHT)
+                        .count();
         int capacity = (int) Math.min(maxItems, spec.inFlight() - busy);
         List<Claim> claims = new ArrayList<>();
         boolean inOrder = spec.policy() == Policy.FIFO;
@@ -128,16 +142,21 @@ final class ClaimTable {
                 .filter(item -> !entities.contains(item.entityNo()))
                 .limit(capacity - claims.size())
                 .forEach(item -> claims.add(markInFlight(item, until)));
-        inFlight(instanceNo).stream().mapToLong(QueuedItem::no).max().ifPresent(highest -> undoLog.put(last, instanceNo, highest));
+        inFlight(instanceNo).stream()
+                .mapToLong(QueuedItem::no)
+                .max()
+                .ifPresent(highest -> undoLog.put(last, instanceNo, highest));
         return claims;
     }
 
     private void expireLeases(long instanceNo, int attempts, Instant now) {
         for (QueuedItem item : inFlight(instanceNo)) {
-            if (!leaseDeadlines.getOrDefault(new ItemKey(instanceNo, item.no()), now).isAfter(now)) {
+            if (!leaseDeadlines
+                    .getOrDefault(new ItemKey(instanceNo, item.no()), now)
+                    .isAfter(now)) {
                 take(item.instance(), item.no())
-                        .ifPresent(entry ->
-                                put(new UnsettledItem(entry, ItemState.IN_FLIGHT, now, 1, 0, "", now).failed(attempts, LEASE_EXPIRED, now)));
+                        .ifPresent(entry -> put(new UnsettledItem(entry, ItemState.IN_FLIGHT, now, 1, 0, "", now)
+                                .failed(attempts, LEASE_EXPIRED, now)));
             }
         }
         for (UnsettledItem entry : of(instanceNo).toList()) {
@@ -149,7 +168,9 @@ final class ClaimTable {
     }
 
     private List<UnsettledItem> due(long instanceNo, Instant now) {
-        return of(instanceNo).filter(entry -> entry.itemState() == ItemState.WAITING && !entry.due().isAfter(now))
+        return of(instanceNo)
+                .filter(entry ->
+                        entry.itemState() == ItemState.WAITING && !entry.due().isAfter(now))
                 .sorted(Comparator.comparing(UnsettledItem::due))
                 .toList();
     }
@@ -159,7 +180,8 @@ final class ClaimTable {
         long instanceNo = entry.item().instance();
         long entity = entry.item().entityNo();
         return inFlight(instanceNo).stream().anyMatch(item -> item.entityNo() == entity)
-                || of(instanceNo).filter(other -> other.isOf(entity))
+                || of(instanceNo)
+                        .filter(other -> other.isOf(entity))
                         .anyMatch(other -> other.itemState() == ItemState.IN_FLIGHT
                                 || (other.itemState() == ItemState.WAITING
                                         && other.item().no() < entry.item().no()));
@@ -167,7 +189,13 @@ final class ClaimTable {
 
     private Claim markInFlight(UnsettledItem entry, Instant until) {
         UnsettledItem next = new UnsettledItem(
-                entry.item(), ItemState.IN_FLIGHT, until, entry.attempts() + 1, entry.failures(), entry.cause(), entry.since());
+                entry.item(),
+                ItemState.IN_FLIGHT,
+                until,
+                entry.attempts() + 1,
+                entry.failures(),
+                entry.cause(),
+                entry.since());
         put(next);
         return next.claim();
     }
@@ -178,7 +206,8 @@ final class ClaimTable {
     }
 
     private void putBehind(long instanceNo, Instant now) {
-        Set<Long> blocked = of(instanceNo).filter(entry -> entry.itemState() != ItemState.DEAD)
+        Set<Long> blocked = of(instanceNo)
+                .filter(entry -> entry.itemState() != ItemState.DEAD)
                 .map(entry -> entry.item().entityNo())
                 .collect(Collectors.toSet());
         List<QueuedItem> behind = blocked.isEmpty()
@@ -187,7 +216,8 @@ final class ClaimTable {
                         .filter(item -> blocked.contains(item.entityNo()))
                         .toList();
         for (QueuedItem item : behind) {
-            take(instanceNo, item.no()).ifPresent(entry -> put(new UnsettledItem(entry, ItemState.BEHIND, now, 0, 0, "", now)));
+            take(instanceNo, item.no())
+                    .ifPresent(entry -> put(new UnsettledItem(entry, ItemState.BEHIND, now, 0, 0, "", now)));
         }
     }
 
@@ -203,7 +233,8 @@ final class ClaimTable {
         Stream<QueuedItem> inOrder = switch (policy) {
             case FIFO -> items.values().stream();
             case LIFO -> items.descendingMap().values().stream();
-            case RANDOM -> items.values().stream().sorted(Comparator.comparingLong(item -> item.no() * HASH_MULTIPLIER));
+            case RANDOM ->
+                items.values().stream().sorted(Comparator.comparingLong(item -> item.no() * HASH_MULTIPLIER));
         };
         return inOrder.filter(item -> !leaseDeadlines.containsKey(new ItemKey(instanceNo, item.no())));
     }
@@ -217,7 +248,8 @@ final class ClaimTable {
 
     /** Deletes the held items of removed instances. */
     long sweep() {
-        return undoLog.removeIf(unsettledItems, itemKey -> queues.instance(itemKey.instanceNo()).isEmpty());
+        return undoLog.removeIf(
+                unsettledItems, itemKey -> queues.instance(itemKey.instanceNo()).isEmpty());
     }
 
     /** Deletes the held items of instance queues whose stream was deleted. */
@@ -238,7 +270,10 @@ final class ClaimTable {
     }
 
     private void put(UnsettledItem entry) {
-        undoLog.put(unsettledItems, new ItemKey(entry.item().instance(), entry.item().no()), entry);
+        undoLog.put(
+                unsettledItems,
+                new ItemKey(entry.item().instance(), entry.item().no()),
+                entry);
     }
 
     private Optional<QueuedItem> take(long instanceNo, long no) {
@@ -248,7 +283,8 @@ final class ClaimTable {
 
     /** Makes an entity's next event claimable after its predecessor is settled. */
     private void releaseNext(long instanceNo, long entity, Instant now) {
-        of(instanceNo).filter(entry -> entry.isOf(entity))
+        of(instanceNo)
+                .filter(entry -> entry.isOf(entity))
                 .findFirst()
                 .filter(entry -> entry.itemState() == ItemState.BEHIND)
                 .ifPresent(entry -> put(entry.to(ItemState.WAITING, now)));
@@ -275,7 +311,8 @@ final class ClaimTable {
                         .or(() -> owned(claim))
                 : owned(claim);
         owned.ifPresent(entry -> {
-            UnsettledItem next = update.failed() ? entry.failed(update.attempts(), String.valueOf(update.cause()), now) : entry;
+            UnsettledItem next =
+                    update.failed() ? entry.failed(update.attempts(), String.valueOf(update.cause()), now) : entry;
             ItemState itemState = update.inFlight() ? ItemState.IN_FLIGHT : ItemState.WAITING;
             put(next.itemState() == ItemState.DEAD ? next : next.to(itemState, now.plus(update.after())));
             releaseNext(claim.line(), claim.entityNo(), now);
@@ -307,17 +344,21 @@ final class ClaimTable {
     List<QueuedItem> unsettled(long instanceNo) {
         return Stream.concat(
                         queues.items(instanceNo).values().stream(),
-                        of(instanceNo).filter(entry -> entry.itemState() != ItemState.DEAD).map(UnsettledItem::item))
+                        of(instanceNo)
+                                .filter(entry -> entry.itemState() != ItemState.DEAD)
+                                .map(UnsettledItem::item))
                 .toList();
     }
 
     boolean hasDue(long instanceNo, Instant now) {
-        return of(instanceNo).anyMatch(entry -> (entry.itemState() == ItemState.WAITING || entry.itemState() == ItemState.IN_FLIGHT)
-                && !entry.due().isAfter(now));
+        return of(instanceNo)
+                .anyMatch(entry -> (entry.itemState() == ItemState.WAITING || entry.itemState() == ItemState.IN_FLIGHT)
+                        && !entry.due().isAfter(now));
     }
 
     List<UnsettledItem> dead(long instanceNo) {
-        return of(instanceNo).filter(entry -> entry.itemState() == ItemState.DEAD)
+        return of(instanceNo)
+                .filter(entry -> entry.itemState() == ItemState.DEAD)
                 .sorted(Comparator.comparing(UnsettledItem::since))
                 .toList();
     }

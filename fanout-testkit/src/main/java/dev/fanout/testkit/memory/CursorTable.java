@@ -76,7 +76,8 @@ final class CursorTable {
         Cursor head = cursor(new CursorKey(attachment, partition));
         if (head.step() != from.step() || head.position() != from.position()) {
             throw new ForgottenException("the cursor of attachment " + attachment + ", partition " + partition
-                    + " is at checkpoint " + head.step() + ", position " + head.position() + ", not at checkpoint " + from.step()
+                    + " is at checkpoint " + head.step() + ", position " + head.position() + ", not at checkpoint "
+                    + from.step()
                     + ", position " + from.position() + "; nothing was written");
         }
     }
@@ -84,7 +85,9 @@ final class CursorTable {
     void advance(Advance checkpoint) {
         Layout.Attachment attachment = checkpoint.attachment();
         undoLog.put(cursors, new CursorKey(attachment.no(), checkpoint.partition()), checkpoint.to());
-        checkpoint.passed().forEach((entity, version) -> change(attachment, entity, versions -> versions.remove(version)));
+        checkpoint
+                .passed()
+                .forEach((entity, version) -> change(attachment, entity, versions -> versions.remove(version)));
         recordApplied(attachment, checkpoint.gates());
     }
 

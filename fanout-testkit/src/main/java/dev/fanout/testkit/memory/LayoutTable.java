@@ -137,8 +137,8 @@ final class LayoutTable {
     }
 
     private static StartRefusedException mismatch(Stream stream, String setting, Object stored, Object declared) {
-        return new StartRefusedException("stream " + stream.name() + ": stored " + setting + " " + stored + ", declared "
-                + declared + "; stored settings win: declare the same, or use another name");
+        return new StartRefusedException("stream " + stream.name() + ": stored " + setting + " " + stored
+                + ", declared " + declared + "; stored settings win: declare the same, or use another name");
     }
 
     /** Adds a child if it is new. A detached child stays detached. */
@@ -197,8 +197,8 @@ final class LayoutTable {
     Attachment addGeneration(Attachment child, int generation, String epoch) {
         Stream stream = stream(child.stream()).orElseThrow();
         Limits.checkChildren(stream.name(), 1 + attached(stream));
-        Attachment replacement =
-                AttachmentCopies.renewed(child, attachmentNo(), Attachment.copyOf(child.child(), generation), generation, epoch);
+        Attachment replacement = AttachmentCopies.renewed(
+                child, attachmentNo(), Attachment.copyOf(child.child(), generation), generation, epoch);
         undoLog.put(children, replacement.child(), new Stored(replacement, State.ATTACHED, false));
         return replacement;
     }
@@ -211,7 +211,9 @@ final class LayoutTable {
     void replace(Attachment old, Attachment replacement) {
         Stored stored = child(replacement.child()).orElseThrow();
         Attachment serving = AttachmentCopies.delayed(
-                AttachmentCopies.renewed(replacement, replacement.no(), old.child(), replacement.generation(), replacement.epoch()), old.delay());
+                AttachmentCopies.renewed(
+                        replacement, replacement.no(), old.child(), replacement.generation(), replacement.epoch()),
+                old.delay());
         removeGeneration(replacement);
         Stored served = new Stored(serving, stored.state(), stored.needsRebuild());
         undoLog.put(children, old.child(), with(served, serving));
@@ -245,20 +247,22 @@ final class LayoutTable {
 
     private Stream streamOf(Declaration.Child child, String name) {
         return stream(name)
-                .orElseThrow(() -> new StartRefusedException(
-                        "child " + child.name() + ": no stream " + name + "; declare it, or use one of " + streams.keySet()));
+                .orElseThrow(() -> new StartRefusedException("child " + child.name() + ": no stream " + name
+                        + "; declare it, or use one of " + streams.keySet()));
     }
 
     private void check(Stored stored, Declaration.Child declared) {
         Attachment attachment = stored.attachment();
         if (!attachment.target().equals(target(declared))) {
-            throw new StartRefusedException("child " + declared.name() + ": stored to publish to " + attachment.target()
-                    + ", declared to " + declared.target() + "; stored settings win: declare the same, or use another name");
+            throw new StartRefusedException(
+                    "child " + declared.name() + ": stored to publish to " + attachment.target() + ", declared to "
+                            + declared.target() + "; stored settings win: declare the same, or use another name");
         }
         Stream stream = stream(attachment.stream()).orElseThrow();
         if (!stream.name().equals(streamOf(declared, declared.stream()).name())) {
-            throw new StartRefusedException("child " + declared.name() + ": stored on stream " + stream.name()
-                    + ", declared on " + declared.stream() + "; stored settings win: declare the same, or use another name");
+            throw new StartRefusedException(
+                    "child " + declared.name() + ": stored on stream " + stream.name() + ", declared on "
+                            + declared.stream() + "; stored settings win: declare the same, or use another name");
         }
         checkKind(stored, declared);
         Limits.checkSameDelay(declared.name(), declared.delay(), attachment.delay());
@@ -267,7 +271,8 @@ final class LayoutTable {
     private static void checkKind(Stored stored, Declaration.Child declared) {
         if (!stored.attachment().kind().equals(declared.kind())) {
             throw new StartRefusedException("child " + declared.name() + ": stored as "
-                    + stored.attachment().kind() + ", declared as " + declared.kind() + "; stored settings win: declare the same, or use another name");
+                    + stored.attachment().kind() + ", declared as " + declared.kind()
+                    + "; stored settings win: declare the same, or use another name");
         }
     }
 
@@ -278,8 +283,9 @@ final class LayoutTable {
     private void checkFilter(Declaration.Child declared) {
         String stored = filters.get(declared.name());
         if (!String.valueOf(declared.filter()).equals(stored)) {
-            throw new StartRefusedException("child " + declared.name() + ": stored with filter " + stored
-                    + ", declared with " + declared.filter() + "; stored settings win: declare the same, or use another name");
+            throw new StartRefusedException(
+                    "child " + declared.name() + ": stored with filter " + stored + ", declared with "
+                            + declared.filter() + "; stored settings win: declare the same, or use another name");
         }
     }
 
@@ -302,16 +308,19 @@ final class LayoutTable {
                 && change(
                         child,
                         stored -> new Stored(
-                                AttachmentCopies.paused(stored.attachment(), false), State.DETACHED, stored.needsRebuild()));
+                                AttachmentCopies.paused(stored.attachment(), false),
+                                State.DETACHED,
+                                stored.needsRebuild()));
     }
 
     boolean pause(String child, boolean paused) {
-        return attached(child) && change(child, stored -> with(stored, AttachmentCopies.paused(stored.attachment(), paused)));
+        return attached(child)
+                && change(child, stored -> with(stored, AttachmentCopies.paused(stored.attachment(), paused)));
     }
 
     boolean delay(String child, Duration delay) {
-        boolean changed =
-                attached(child) && change(child, stored -> with(stored, AttachmentCopies.delayed(stored.attachment(), delay)));
+        boolean changed = attached(child)
+                && change(child, stored -> with(stored, AttachmentCopies.delayed(stored.attachment(), delay)));
         if (changed) {
             checkRetention(child(child).orElseThrow().attachment());
         }

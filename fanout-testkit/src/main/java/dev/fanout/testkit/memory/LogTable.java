@@ -191,7 +191,11 @@ final class LogTable {
                 .forEach(logRow -> undoLog.put(
                         rows,
                         logRow.position(),
-                        new LogRow(logRow.position(), logRow.committedAt().minus(by), logRow.event(), logRow.tenantSequence())));
+                        new LogRow(
+                                logRow.position(),
+                                logRow.committedAt().minus(by),
+                                logRow.event(),
+                                logRow.tenantSequence())));
     }
 
     /** Deletes a range of records regardless of age. */

@@ -19,8 +19,10 @@ record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, Stor
     @Override
     public List<Block> of(String queue, int partition) {
         return nodeConnection.read(() -> {
-            Set<Long> instances =
-                    database.queues.instances(queue).map(QueueTable.InstanceRow::no).collect(Collectors.toSet());
+            Set<Long> instances = database.queues
+                    .instances(queue)
+                    .map(QueueTable.InstanceRow::no)
+                    .collect(Collectors.toSet());
             return table().rows()
                     .filter(row -> row.partition() == partition)
                     .map(BlockTable.BlockRow::block)
@@ -73,8 +75,8 @@ record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, Stor
                     .filter(row -> entity.isEmpty()
                             || entity.equals(database.entities.name(row.block().entityNo())))
                     .toList();
-            selected.forEach(
-                    row -> database.queues.unparked(row.block().instance(), table().unpark(row, action == Wish.DISCARD)));
+            selected.forEach(row ->
+                    database.queues.unparked(row.block().instance(), table().unpark(row, action == Wish.DISCARD)));
             return (long) selected.size();
         });
     }

@@ -62,7 +62,8 @@ final class MemoryClaims implements Claims {
         return claim(instanceNos, maxItems, lease, attempts, instanceNo -> true);
     }
 
-    private List<Claim> claim(List<Long> instanceNos, int maxItems, Duration lease, int attempts, Predicate<Long> fitting) {
+    private List<Claim> claim(
+            List<Long> instanceNos, int maxItems, Duration lease, int attempts, Predicate<Long> fitting) {
         return nodeConnection.writeAsync(() -> {
             List<Claim> claims = new ArrayList<>();
             Instant now = database.clock.instant();

@@ -120,7 +120,8 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
         rows.stream()
                 .map(OutboxTable.OutboxRow::lane)
                 .distinct()
-                .filter(lane -> database.wakes.needsWake(lane, storeConfig.settings().wakeMode()))
+                .filter(lane ->
+                        database.wakes.needsWake(lane, storeConfig.settings().wakeMode()))
                 .forEach(database.wakes::appended);
     }
 

@@ -86,7 +86,7 @@ final class MemoryDistances implements Distances {
                         .min(Comparator.naturalOrder())
                         .map(written -> since(written, now))
                         .orElse(Duration.ZERO),
-                database.progress.polled(lane).map(look -> since(look, now)),
+                database.progress.polled(lane).map(polledAt -> since(polledAt, now)),
                 lastAppended(lane)
                         .map(logRow -> since(logRow.event().occurredAt(), logRow.committedAt()))
                         .orElse(Duration.ZERO),
@@ -120,7 +120,8 @@ final class MemoryDistances implements Distances {
         Collection<LogRow> pending = database.log.from(at, cursor.position());
         long head = Math.max(database.log.head(at), cursor.position());
         Optional<RebuildRow> backfilling = database.rebuilds.backfilling(attachment, partition);
-        Duration rebuilding = backfilling.map(rebuildRow -> since(rebuildRow.began(), now)).orElse(Duration.ZERO);
+        Duration rebuilding =
+                backfilling.map(rebuildRow -> since(rebuildRow.began(), now)).orElse(Duration.ZERO);
         return new Place(
                 attachment.child(),
                 stream,
@@ -151,7 +152,10 @@ final class MemoryDistances implements Distances {
         long parked = database.parked.count(attachment, at.partition(), Aside.OF_HISTORY, Long.MAX_VALUE);
         return new OfHistory(
                 backfilling.map(rebuildRow -> backfillRemaining(rebuildRow, at)).orElse(0L),
-                backfilling.map(rebuildRow -> backfilled(rebuildRow, at.partition()).examined()).orElse(0L),
+                backfilling
+                        .map(rebuildRow ->
+                                backfilled(rebuildRow, at.partition()).examined())
+                        .orElse(0L),
                 Math.min(parked, OfHistory.MOST_PARKED));
     }
 
@@ -178,9 +182,10 @@ final class MemoryDistances implements Distances {
                 .orElse(Instant.MIN);
         return database.rebuilds
                 .find(attachment.child())
-                .filter(rebuildRow ->
-                        rebuildRow.rebuild().form() == Form.DRILL && rebuildRow.rebuild().state() == Rebuild.State.DONE)
-                .flatMap(rebuildRow -> rebuildRow.ended()
+                .filter(rebuildRow -> rebuildRow.rebuild().form() == Form.DRILL
+                        && rebuildRow.rebuild().state() == Rebuild.State.DONE)
+                .flatMap(rebuildRow -> rebuildRow
+                        .ended()
                         .filter(end -> end.isAfter(attached))
                         .map(end -> new Status.Drill(end, rebuildRow.cause())));
     }

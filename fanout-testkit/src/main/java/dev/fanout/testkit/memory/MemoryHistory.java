@@ -56,13 +56,15 @@ final class MemoryHistory implements History {
                     ? database.layout.addGeneration(child, 1 + maxGeneration(child), order.epoch())
                     : database.layout.renew(child, order.epoch());
             partitions(child)
-                    .forEach(at -> database.cursors.attach(backfilled, at.partition(), rebuildCursors.startPosition(child, at)));
+                    .forEach(at -> database.cursors.attach(
+                            backfilled, at.partition(), rebuildCursors.startPosition(child, at)));
             if (order.form() == Form.IN_PLACE) {
                 revokeLeases(child);
                 rebuildCursors.inheritGates(child, backfilled, partitions(child), order.effects());
             }
             database.rebuilds.began(backfilled.no(), new Beginning(now(), 0));
-            database.rebuilds.add(rebuildRow(order, backfilled, Math.max(maxGeneration(child), backfilled.generation())));
+            database.rebuilds.add(
+                    rebuildRow(order, backfilled, Math.max(maxGeneration(child), backfilled.generation())));
             database.wakes.changed();
             return true;
         });
@@ -75,8 +77,8 @@ final class MemoryHistory implements History {
                 .orElseThrow(() -> new StartRefusedException(
                         "child '" + child + "' is not rebuilt: it is not attached; attach it first"));
         if (stored.state() == Attachments.State.PAUSED) {
-            throw new StartRefusedException(
-                    "child '" + child + "' is not rebuilt: it is paused, so the backfill would not run; resume it first");
+            throw new StartRefusedException("child '" + child
+                    + "' is not rebuilt: it is paused, so the backfill would not run; resume it first");
         }
         return stored.attachment();
     }
@@ -100,7 +102,10 @@ final class MemoryHistory implements History {
 
     /** Returns the highest generation that the child's store has had. Generations are never reused. */
     private int maxGeneration(Attachment child) {
-        int last = database.rebuilds.find(child.child()).map(RebuildRow::maxGeneration).orElse(0);
+        int last = database.rebuilds
+                .find(child.child())
+                .map(RebuildRow::maxGeneration)
+                .orElse(0);
         return Math.max(last, child.generation());
     }
 
@@ -148,7 +153,8 @@ final class MemoryHistory implements History {
 
     /** Cancels a rebuild within a transaction. */
     boolean cancelRebuild(String child) {
-        Optional<RebuildRow> running = running(child).filter(run -> run.rebuild().state() != State.DROPPING);
+        Optional<RebuildRow> running =
+                running(child).filter(run -> run.rebuild().state() != State.DROPPING);
         running.ifPresent(run -> {
             State next = State.CANCELLED;
             if (run.rebuild().form() != Form.IN_PLACE) {
@@ -310,13 +316,15 @@ final class MemoryHistory implements History {
         Attachment replacement = backfilled(run);
         Attachment old =
                 database.layout.child(run.rebuild().child()).orElseThrow().attachment();
-        if (old.paused() || partitions(old).stream().anyMatch(at -> rebuildCursors.isBehind(replacement, old, at.partition()))) {
+        if (old.paused()
+                || partitions(old).stream().anyMatch(at -> rebuildCursors.isBehind(replacement, old, at.partition()))) {
             return false;
         }
         revokeLeases(old);
         revokeLeases(replacement);
         database.parked.renew(replacement, old);
-        rebuildCursors.inheritGates(old, replacement, partitions(old), run.rebuild().effects());
+        rebuildCursors.inheritGates(
+                old, replacement, partitions(old), run.rebuild().effects());
         database.layout.replace(old, replacement);
         database.layout.rebuilt(old, mayBeInconsistent(run));
         return turn(run, State.DROPPING, old.generation());
@@ -358,7 +366,8 @@ final class MemoryHistory implements History {
 
     @Override
     public Page read(List<Long> entities, long after, int stream, int limit, long bytes) {
-        return nodeConnection.read(() -> database.entities.page(entities, after, stream, limit, bytes, storeConfig.codec()));
+        return nodeConnection.read(
+                () -> database.entities.page(entities, after, stream, limit, bytes, storeConfig.codec()));
     }
 
     @Override

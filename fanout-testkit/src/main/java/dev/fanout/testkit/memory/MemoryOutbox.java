@@ -76,7 +76,10 @@ final class MemoryOutbox implements Outbox {
             LogRecord record = publish(outboxRow);
             bytes = bytes < record.size() ? -1 : bytes - record.size();
             placed.add(new Placed(
-                    outboxRow.id(), outboxRow.to(), record.position(), bytes < 0 ? Optional.empty() : Optional.of(record)));
+                    outboxRow.id(),
+                    outboxRow.to(),
+                    record.position(),
+                    bytes < 0 ? Optional.empty() : Optional.of(record)));
         }
         return placed;
     }

@@ -24,14 +24,16 @@ final class MemoryParked implements Parked {
 
     @Override
     public List<Request> requests(Layout.Attachment attachment, int partition, int limit) {
-        return nodeConnection.read(() -> database.parked.requests(attachment, partition, limit, database.entities::name));
+        return nodeConnection.read(
+                () -> database.parked.requests(attachment, partition, limit, database.entities::name));
     }
 
     @Override
     public List<LogRecord> events(Layout.Attachment attachment, long entityNo, int limit, long bytes) {
-        return nodeConnection.read(() -> LogTable.upTo(database.parked.events(attachment, entityNo), limit, bytes).stream()
-                .map(row -> row.record(storeConfig.codec()))
-                .toList());
+        return nodeConnection.read(
+                () -> LogTable.upTo(database.parked.events(attachment, entityNo), limit, bytes).stream()
+                        .map(row -> row.record(storeConfig.codec()))
+                        .toList());
     }
 
     @Override

@@ -20,9 +20,11 @@ final class MemoryTenants implements Tenants {
 
     @Override
     public List<Event> read(int stream, String tenant, long after, int limit, long bytes) {
-        return nodeConnection.read(() -> LogTable.upTo(database.log.ofTenant(stream, tenant, after), limit, bytes).stream()
-                .map(logRow ->
-                        logRow.event().event(storeConfig.codec(), logRow.tenantSequence()).in(database.layout.incarnation()))
-                .toList());
+        return nodeConnection.read(() ->
+                LogTable.upTo(database.log.ofTenant(stream, tenant, after), limit, bytes).stream()
+                        .map(logRow -> logRow.event()
+                                .event(storeConfig.codec(), logRow.tenantSequence())
+                                .in(database.layout.incarnation()))
+                        .toList());
     }
 }

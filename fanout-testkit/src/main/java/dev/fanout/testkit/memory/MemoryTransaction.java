@@ -61,17 +61,17 @@ public final class MemoryTransaction implements AutoCloseable {
     }
 
     /** Commits atomically with the engine's checkpoint. */
-    void commit(boolean flushed, Runnable step) {
+    void commit(boolean flushed, Runnable checkpoint) {
         requireLive();
         try {
-            database.commit(flushed, () -> write(step));
+            database.commit(flushed, () -> write(checkpoint));
         } finally {
             end(TransactionState.ENDED);
         }
     }
 
-    private boolean write(Runnable step) {
-        step.run();
+    private boolean write(Runnable checkpoint) {
+        checkpoint.run();
         database.entities.commit(entities);
         database.outbox.commit(outbox);
         database.rows.commit(rows);

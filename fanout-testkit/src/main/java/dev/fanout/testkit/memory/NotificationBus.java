@@ -87,7 +87,7 @@ final class NotificationBus {
     }
 
     void appended(int lane) {
-        enqueue(null, hearer -> hearer.appended(lane));
+        enqueue(null, listener -> listener.appended(lane));
     }
 
     boolean needsWake(int lane, WakeMode mode) {
@@ -111,11 +111,11 @@ final class NotificationBus {
     }
 
     void called(Wakes.Awaited awaited) {
-        enqueue(null, hearer -> hearer.called(awaited));
+        enqueue(null, listener -> listener.called(awaited));
     }
 
     void answered(Wakes.Awaited awaited) {
-        enqueue(null, hearer -> hearer.answered(awaited));
+        enqueue(null, listener -> listener.answered(awaited));
     }
 
     private void enqueue(@Nullable MemoryWakes except, Consumer<Wakes.Hearer> callback) {

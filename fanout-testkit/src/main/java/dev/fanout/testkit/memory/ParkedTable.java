@@ -56,7 +56,8 @@ final class ParkedTable {
 
         ParkedRow retried(Blocked other, Instant now) {
             PendingRequest later = pending > other.answered() ? requestCount : null;
-            return new ParkedRow(parkedKey, partition, other, attempts + other.attempts(), parkedAt, now, pending, later);
+            return new ParkedRow(
+                    parkedKey, partition, other, attempts + other.attempts(), parkedAt, now, pending, later);
         }
 
         ParkedRow asked(PendingRequest what) {
@@ -90,7 +91,8 @@ final class ParkedTable {
         for (Blocked entry : checkpoint.parking().blocked()) {
             ParkedKey parkedKey = new ParkedKey(checkpoint.attachment().no(), entry.entityNo());
             ParkedRow known = entities.get(parkedKey);
-            ParkedRow row = new ParkedRow(parkedKey, checkpoint.partition(), entry, entry.attempts(), now, now, 0, null);
+            ParkedRow row =
+                    new ParkedRow(parkedKey, checkpoint.partition(), entry, entry.attempts(), now, now, 0, null);
             undoLog.put(entities, parkedKey, known == null ? row : known.retried(entry, now));
         }
         for (Aside parkedEvent : checkpoint.parking().parked()) {
@@ -106,14 +108,16 @@ final class ParkedTable {
     }
 
     private void park(Advance checkpoint, Aside parkedEvent, Instant now, EntityTable stored, LogTable log) {
-        Optional<LogTable.LogRow> row = log.at(checkpoint.attachment().stream(), checkpoint.partition(), parkedEvent.position());
+        Optional<LogTable.LogRow> row =
+                log.at(checkpoint.attachment().stream(), checkpoint.partition(), parkedEvent.position());
         Instant committedAt = row.map(LogTable.LogRow::committedAt).orElse(now);
         long tenantSequence = row.map(LogTable.LogRow::tenantSequence).orElse(0L);
         stored.event(parkedEvent.entityNo(), parkedEvent.version())
                 .ifPresent(event -> add(
                         new ParkedKey(checkpoint.attachment().no(), parkedEvent.entityNo()),
                         parkedEvent.version(),
-                        new LogTable.LogRow(parkedEvent.position(), committedAt, event, tenantSequence, parkedEvent.replayed())));
+                        new LogTable.LogRow(
+                                parkedEvent.position(), committedAt, event, tenantSequence, parkedEvent.replayed())));
     }
 
     private void add(ParkedKey parkedKey, long version, LogTable.LogRow row) {
@@ -168,7 +172,8 @@ final class ParkedTable {
     }
 
     Optional<LogTable.LogRow> event(Layout.Attachment attachment, long entity, long version) {
-        return Optional.ofNullable(events(new ParkedKey(attachment.no(), entity)).get(version));
+        return Optional.ofNullable(
+                events(new ParkedKey(attachment.no(), entity)).get(version));
     }
 
     /** Counts a partition's parked events in a position range. */
@@ -183,7 +188,8 @@ final class ParkedTable {
     /** Records a request for an entity, or for all entities, and returns the number affected. */
     long request(Layout.Attachment attachment, Optional<Long> entity, Wish action) {
         List<ParkedRow> selected = rows(attachment)
-                .filter(row -> entity.isEmpty() || entity.get() == row.parkedKey().entity())
+                .filter(row ->
+                        entity.isEmpty() || entity.get() == row.parkedKey().entity())
                 .sorted(Comparator.comparingLong(row -> row.parkedKey().entity()))
                 .toList();
         for (ParkedRow row : selected) {

@@ -42,7 +42,9 @@ final class ProgressTable {
 
     void failed(Failed failed, Instant now) {
         undoLog.put(
-                failures, new CursorKey(failed.attachment(), failed.partition()), new Status.Failure(now, failed.cause()));
+                failures,
+                new CursorKey(failed.attachment(), failed.partition()),
+                new Status.Failure(now, failed.cause()));
     }
 
     Optional<Status.Failure> failure(CursorKey cursorKey) {

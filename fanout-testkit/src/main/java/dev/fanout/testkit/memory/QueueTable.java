@@ -104,8 +104,8 @@ final class QueueTable {
     Stream<Leases.Asked> partitionsToCatchUp() {
         return behind.entrySet().stream()
                 .filter(entry -> entry.getValue().state() == State.CATCHING_UP)
-                .map(entry ->
-                        new Leases.Asked(entry.getKey().attachment(), entry.getKey().partition()));
+                .map(entry -> new Leases.Asked(
+                        entry.getKey().attachment(), entry.getKey().partition()));
     }
 
     Optional<InstanceRow> find(String queue, String tenant, String id) {
@@ -129,7 +129,13 @@ final class QueueTable {
         undoLog.put(
                 instances,
                 instanceRow.no(),
-                new InstanceRow(instanceRow.no(), changes.next(), instanceRow.queue(), true, instanceRow.late(), instanceRow.registration()));
+                new InstanceRow(
+                        instanceRow.no(),
+                        changes.next(),
+                        instanceRow.queue(),
+                        true,
+                        instanceRow.late(),
+                        instanceRow.registration()));
     }
 
     /** Updates an instance after an entity is unparked for it. */
@@ -152,8 +158,8 @@ final class QueueTable {
 
     List<Behind> behind(int attachment, int partition) {
         return behind.entrySet().stream()
-                .filter(entry ->
-                        entry.getKey().attachment() == attachment && entry.getKey().partition() == partition)
+                .filter(entry -> entry.getKey().attachment() == attachment
+                        && entry.getKey().partition() == partition)
                 .map(Map.Entry::getValue)
                 .toList();
     }
@@ -185,10 +191,15 @@ final class QueueTable {
         int attachment = checkpoint.attachment().no();
         checkpoint.enqueued().items().forEach(item -> add(at, item, now));
         checkpoint.enqueued().behind().forEach(entry -> fallBehind(attachment, checkpoint.partition(), entry));
-        checkpoint.enqueued()
+        checkpoint
+                .enqueued()
                 .joined()
-                .forEach(instance -> undoLog.remove(behind, new CatchUpKey(attachment, checkpoint.partition(), instance)));
-        checkpoint.enqueued().lost().forEach((instance, records) -> undoLog.put(lost, instance, lost(instance) + records));
+                .forEach(instance ->
+                        undoLog.remove(behind, new CatchUpKey(attachment, checkpoint.partition(), instance)));
+        checkpoint
+                .enqueued()
+                .lost()
+                .forEach((instance, records) -> undoLog.put(lost, instance, lost(instance) + records));
         Blocks.Changes changed = checkpoint.enqueued().blocks();
         changed.blocks().stream()
                 .filter(entry -> instance(entry.instance()).isPresent())

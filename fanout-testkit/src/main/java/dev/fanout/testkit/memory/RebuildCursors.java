@@ -18,13 +18,15 @@ record RebuildCursors(MemoryDatabase database) {
         long current = Math.max(cursor.position(), database.log.first(at));
         return hasMoved(cursor) || child.delay().isZero()
                 ? current
-                : Math.min(current, database.log.due(at, database.clock.instant().minus(child.delay())));
+                : Math.min(
+                        current, database.log.due(at, database.clock.instant().minus(child.delay())));
     }
 
     /** Returns whether the new generation's cursor is behind the child's. */
     boolean isBehind(Attachment generation, Attachment old, int partition) {
         Cursor current = database.cursors.cursor(old, partition);
-        return hasMoved(current) && database.cursors.cursor(generation, partition).position() < current.position();
+        return hasMoved(current)
+                && database.cursors.cursor(generation, partition).position() < current.position();
     }
 
     /**
@@ -32,7 +34,8 @@ record RebuildCursors(MemoryDatabase database) {
      */
     void inheritGates(Attachment old, Attachment backfilled, List<StreamPartition> partitions, boolean effects) {
         if (!effects) {
-            partitions.forEach(at -> database.predecessors.follow(old, backfilled, at.partition(), database.log.head(at)));
+            partitions.forEach(
+                    at -> database.predecessors.follow(old, backfilled, at.partition(), database.log.head(at)));
         }
     }
 

@@ -102,7 +102,8 @@ final class RebuildTable {
     void add(RebuildRow rebuildRow) {
         find(rebuildRow.rebuild().child())
                 .ifPresent(last -> undoLog.removeIf(
-                        places, progressKey -> progressKey.rebuild() == last.rebuild().no()));
+                        places,
+                        progressKey -> progressKey.rebuild() == last.rebuild().no()));
         undoLog.put(runs, rebuildRow.rebuild().child(), rebuildRow);
     }
 
@@ -128,9 +129,10 @@ final class RebuildTable {
     Optional<RebuildRow> backfilling(Attachment attachment, int partition) {
         return runs.values().stream()
                 .filter(rebuildRow -> rebuildRow.rebuild().attachment() == attachment.no())
+                .filter(rebuildRow -> rebuildRow.rebuild().state() == State.EMPTYING
+                        || rebuildRow.rebuild().state() == State.FILLING)
                 .filter(rebuildRow ->
-                        rebuildRow.rebuild().state() == State.EMPTYING || rebuildRow.rebuild().state() == State.FILLING)
-                .filter(rebuildRow -> !place(rebuildRow.rebuild().no(), partition).through())
+                        !place(rebuildRow.rebuild().no(), partition).through())
                 .findFirst();
     }
 

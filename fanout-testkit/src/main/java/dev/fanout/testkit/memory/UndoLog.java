@@ -20,7 +20,7 @@ final class UndoLog {
     static final int AHEAD = 32;
 
     /** An undo action. Sequence allocations survive a rollback, but not a crash before they are flushed. */
-    private record Undo(boolean ofSequence, Runnable step) {}
+    private record Undo(boolean ofSequence, Runnable action) {}
 
     private final Deque<List<Undo>> unflushed = new ArrayDeque<>();
     private final List<Sequence> sequences = new ArrayList<>();
@@ -87,7 +87,7 @@ final class UndoLog {
             return;
         }
         List<Undo> allocations = open.stream().filter(Undo::ofSequence).toList();
-        back(open.stream().filter(undo -> !undo.ofSequence()).toList());
+        undoAll(open.stream().filter(undo -> !undo.ofSequence()).toList());
         open = new ArrayList<>(allocations);
     }
 
@@ -108,17 +108,17 @@ final class UndoLog {
 
     /** Undoes uncommitted writes and the last {@code lost} commits. Earlier commits become durable. */
     void crash(int lost) {
-        back(open);
+        undoAll(open);
         for (int i = 0; i < lost; i++) {
-            back(unflushed.removeLast());
+            undoAll(unflushed.removeLast());
         }
         flush();
         sequences.forEach(Sequence::recover);
     }
 
-    private static void back(List<Undo> steps) {
-        for (int i = steps.size() - 1; i >= 0; i--) {
-            steps.get(i).step().run();
+    private static void undoAll(List<Undo> undos) {
+        for (int i = undos.size() - 1; i >= 0; i--) {
+            undos.get(i).action().run();
         }
     }
 }
