@@ -32,7 +32,7 @@ final class AppendFigure implements Figure {
 
     /** A round that is not counted: the first would have its code compiled while it is measured. */
     private static void warmUp(Bench bench) throws SQLException {
-        for (Ways way : List.of(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT)) {
+        for (Contender way : bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT)) {
             rate(bench, way, SOME);
         }
     }
@@ -40,13 +40,16 @@ final class AppendFigure implements Figure {
     private static void measure(Bench bench, int threads) throws SQLException {
         Rounds rates = new Rounds();
         for (int round = 0; round < bench.form().rounds(); round++) {
-            for (Ways way : Bench.inTurn(round, ROWS_BY_HAND, LOOP_BY_HAND, FANOUT)) {
+            for (Contender way : Bench.inTurn(round, bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT))) {
                 rates.add(way, rate(bench, way, threads));
             }
         }
         Figures figures = bench.figures();
         figures.add("append.ratio." + threads, rates.medianRatio(FANOUT, ROWS_BY_HAND), "x");
         figures.add("append.loop." + threads, rates.medianRatio(LOOP_BY_HAND, ROWS_BY_HAND), "x");
+        for (Contender peer : bench.peers()) {
+            figures.add("append." + peer.key() + "." + threads, rates.medianRatio(peer, ROWS_BY_HAND), "x");
+        }
         figures.add("append.events." + threads, rates.median(FANOUT), "events/s");
         figures.add("append.rows." + threads, rates.median(ROWS_BY_HAND), "events/s");
     }
@@ -74,7 +77,7 @@ final class AppendFigure implements Figure {
         bench.figures().add("append.down", Statistics.median(ratios), "x");
     }
 
-    private static double rate(Bench bench, Ways kind, int threads) throws SQLException {
+    private static double rate(Bench bench, Contender kind, int threads) throws SQLException {
         return bench.fresh(kind, (way, database) -> {
             way.fill(Payloads.ENTITIES);
             if (kind == ROWS_BY_HAND) {

@@ -10,7 +10,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
@@ -32,10 +32,12 @@ final class Bench implements AutoCloseable {
     private final EmbeddedPostgres server;
     private final Form form;
     private final Figures figures;
-    private final Map<Ways, DatabaseTemplate> templates = new EnumMap<>(Ways.class);
+    private final Map<Contender, DatabaseTemplate> templates = new HashMap<>();
+    private final List<Contender> peers;
 
-    private Bench(EmbeddedPostgres server, Form form, Figures figures) {
+    private Bench(EmbeddedPostgres server, Form form, Figures figures, List<Contender> peers) {
         this.server = server;
+        this.peers = peers;
         this.form = form;
         this.figures = figures;
     }
@@ -44,7 +46,12 @@ final class Bench implements AutoCloseable {
     static Bench start(Form form, Figures figures) {
         EmbeddedPostgres.Builder server =
                 EmbeddedPostgres.builder().set("log_line_prefix", LoggedStatements.LOG_PREFIX);
-        return new Bench(form.durable() ? server.durable().start() : server.start(), form, figures);
+        List<Contender> peers = Peers.load();
+        if (!peers.isEmpty()) {
+            // Debezium reads the WAL. All contenders of a run share the setting.
+            server.set("wal_level", "logical");
+        }
+        return new Bench(form.durable() ? server.durable().start() : server.start(), form, figures, peers);
     }
 
     EmbeddedPostgres server() {
@@ -59,13 +66,28 @@ final class Bench implements AutoCloseable {
         return figures;
     }
 
+    /** Returns the given contenders, followed by the other libraries of this run. */
+    List<Contender> withPeers(Contender... first) {
+        List<Contender> all = new ArrayList<>(List.of(first));
+        all.addAll(peers);
+        return all;
+    }
+
+    List<Contender> peers() {
+        return peers;
+    }
+
+    double serverCpuMillis() {
+        return ServerCpu.millis(server.pid());
+    }
+
     /** Does work on a fresh database that nothing else touches. */
-    <R> R fresh(Ways kind, Work<R> work) throws SQLException {
+    <R> R fresh(Contender kind, Work<R> work) throws SQLException {
         return copy(templates.computeIfAbsent(kind, way -> backlog(way, 0)), kind, work);
     }
 
     /** The same on a copy of a {@link #backlog}. */
-    static <R> R copy(DatabaseTemplate template, Ways kind, Work<R> work) throws SQLException {
+    static <R> R copy(DatabaseTemplate template, Contender kind, Work<R> work) throws SQLException {
         try (TestDatabase database = template.newDatabase();
                 Way way = kind.on(Address.of(database))) {
             return work.on(way, database);
@@ -74,7 +96,11 @@ final class Bench implements AutoCloseable {
 
     /** The ways in an order that changes from round to round, so that a drift of the machine favours none. */
     static List<Ways> inTurn(int round, Ways... ways) {
-        List<Ways> order = new ArrayList<>(List.of(ways));
+        return inTurn(round, List.of(ways));
+    }
+
+    static <C extends Contender> List<C> inTurn(int round, List<C> contenders) {
+        List<C> order = new ArrayList<>(contenders);
         Collections.rotate(order, round);
         return order;
     }
@@ -112,7 +138,7 @@ final class Bench implements AutoCloseable {
     }
 
     /** A database in which so many events wait: appending them takes longer than draining them, and than copying. */
-    DatabaseTemplate backlog(Ways kind, int events) {
+    DatabaseTemplate backlog(Contender kind, int events) {
         return server.template(source -> {
             try (Way way = kind.on(address(source))) {
                 way.fill(events);

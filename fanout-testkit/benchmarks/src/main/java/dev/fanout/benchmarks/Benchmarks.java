@@ -12,6 +12,7 @@ public final class Benchmarks {
 
     private static final List<Figure> ALL = List.of(
             new AppendFigure(),
+            new PacedFigure(),
             new LatencyFigure(),
             new DrainFigure(),
             new SustainedFigure(),
@@ -95,6 +96,8 @@ public final class Benchmarks {
                     "full_page_writes",
                     "shared_buffers",
                     "max_wal_size",
+                    "wal_level",
+                    "jit",
                     "autovacuum")) {
                 figures.remark(setting + " = " + database.text(Sql.named("read-setting"), setting));
             }

@@ -27,6 +27,9 @@ final class DrainFigure implements Figure {
     @Override
     public void measure(Bench bench) throws SQLException {
         besideTheLoop(bench);
+        for (Contender peer : bench.peers()) {
+            measurePeer(bench, peer);
+        }
         flatness(bench);
         snapshot(bench);
     }
@@ -47,6 +50,19 @@ final class DrainFigure implements Figure {
         bench.figures().add("drain.ratio", rates.medianRatio(FANOUT, LOOP_BY_HAND), "x");
         bench.figures().add("drain.events", rates.median(FANOUT), "events/s");
         bench.figures().add("drain.loop", rates.median(LOOP_BY_HAND), "events/s");
+    }
+
+    /** A replication slot is not copied with a database, so each round fills its own backlog. */
+    private static void measurePeer(Bench bench, Contender peer) throws SQLException {
+        List<Double> rates = new ArrayList<>();
+        for (int round = 0; round < bench.form().drainRounds(); round++) {
+            rates.add(bench.fresh(peer, (way, database) -> {
+                way.fill(bench.form().drain());
+                settle(database);
+                return rate(way, bench.form().drain());
+            }));
+        }
+        bench.figures().add("drain." + peer.key(), Statistics.median(rates), "events/s");
     }
 
     private static void flatness(Bench bench) throws SQLException {
@@ -85,9 +101,9 @@ final class DrainFigure implements Figure {
     }
 
     /** Filled once; each drain has a copy of its own. */
-    private record Backlog(Ways kind, int events, DatabaseTemplate template) implements AutoCloseable {
+    private record Backlog(Contender kind, int events, DatabaseTemplate template) implements AutoCloseable {
 
-        static Backlog of(Bench bench, Ways kind, int events) {
+        static Backlog of(Bench bench, Contender kind, int events) {
             return new Backlog(kind, events, bench.backlog(kind, events));
         }
 

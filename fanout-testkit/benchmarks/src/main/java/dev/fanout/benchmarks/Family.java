@@ -34,6 +34,7 @@ final class Family implements AutoCloseable {
     private Family(TestDatabase database, int partitions, Map<String, UnaryOperator<ChildSpec<Connection>>> children) {
         this.database = database;
         this.pool = Connections.pool(Address.of(database));
+        ApplicationTable.create(pool);
         Store<Connection> store =
                 new ReadingStore<>(PostgresStore.of(pool), (log, partition, from, limit, bytes, delay) -> {
                     logReads.increment();

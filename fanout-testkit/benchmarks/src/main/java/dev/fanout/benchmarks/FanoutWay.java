@@ -20,13 +20,14 @@ final class FanoutWay implements Way {
 
     private final HikariDataSource pool;
     private final Fanout<Connection> fanout;
-    private final boolean told;
+    private final boolean signalled;
     private final Counts counts = new Counts();
     private volatile Handler handler = NOBODY;
 
-    FanoutWay(Address address, boolean told) {
+    FanoutWay(Address address, boolean signalled) {
         this.pool = Connections.pool(address);
-        this.told = told;
+        this.signalled = signalled;
+        ApplicationTable.create(pool);
         this.fanout = Fanout.builder(PostgresStore.of(pool)).stream("things", s -> s.entities(ENTITY_TYPE))
                 .child("counter", c -> c.of("things").projection(this::apply))
                 .listener(counts)
@@ -37,7 +38,7 @@ final class FanoutWay implements Way {
     public Appender appender() throws SQLException {
         Connection connection = pool.getConnection();
         connection.setAutoCommit(false);
-        return new FanoutAppender(fanout, connection, told);
+        return new FanoutAppender(fanout, connection, signalled);
     }
 
     @Override
@@ -67,21 +68,22 @@ final class FanoutWay implements Way {
 
         private final Fanout<Connection> fanout;
         private final Connection connection;
-        private final boolean told;
+        private final boolean signalled;
 
-        FanoutAppender(Fanout<Connection> fanout, Connection connection, boolean told) {
+        FanoutAppender(Fanout<Connection> fanout, Connection connection, boolean signalled) {
             this.fanout = fanout;
             this.connection = connection;
-            this.told = told;
+            this.signalled = signalled;
         }
 
         @Override
         public long append(String entity, String payload) throws SQLException {
+            ApplicationTable.update(connection, entity);
             long version = fanout.append(
                             connection, Append.to(ENTITY_TYPE, entity).eventJson(EVENT_TYPE, payload))
                     .version();
             connection.commit();
-            if (told) {
+            if (signalled) {
                 fanout.committed();
             }
             return version;

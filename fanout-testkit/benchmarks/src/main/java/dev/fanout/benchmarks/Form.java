@@ -12,6 +12,7 @@ import java.util.Locale;
  * @param rounds how many rounds the ways take turns for
  * @param warmUp how long appenders run before anything is counted
  * @param measured how long is counted
+ * @param paced how long events arrive at the lower of the fixed rates
  * @param threads the numbers of appending threads
  * @param warmUpSamples how many paced appends come before those that are counted
  * @param samples how many paced appends are counted in a round
@@ -31,6 +32,7 @@ record Form(
         int rounds,
         Duration warmUp,
         Duration measured,
+        Duration paced,
         List<Integer> threads,
         int warmUpSamples,
         int samples,
@@ -87,6 +89,7 @@ record Form(
                 3,
                 Duration.ofMillis(300),
                 Duration.ofMillis(700),
+                Duration.ofSeconds(6),
                 List.of(1, 8, 32),
                 50,
                 100,
@@ -109,6 +112,7 @@ record Form(
                 7,
                 Duration.ofSeconds(2),
                 Duration.ofSeconds(10),
+                Duration.ofSeconds(60),
                 List.of(1, 8, 32),
                 500,
                 2_000,
@@ -131,6 +135,7 @@ record Form(
                 1,
                 Duration.ofMillis(50),
                 Duration.ofMillis(200),
+                Duration.ofMillis(600),
                 List.of(1, 2),
                 5,
                 10,

@@ -34,6 +34,7 @@ final class HandAppender implements Appender {
 
     @Override
     public long append(String entity, String payload) throws SQLException {
+        ApplicationTable.update(connection, entity);
         Changed changed = change(entity);
         long seq = insertEvent(changed, payload);
         outbox.setLong(1, seq);

@@ -26,6 +26,7 @@ final class HandWay implements Way {
     HandWay(Address address, boolean notifying) {
         this.pool = Connections.pool(address);
         this.notifying = notifying;
+        ApplicationTable.create(pool);
         try (Connection connection = pool.getConnection();
                 Statement statement = connection.createStatement()) {
             statement.execute(TABLES);

@@ -24,9 +24,24 @@ final class IdleFigure implements Figure {
             try (Delivery delivery = way.deliver((entity, version) -> {})) {
                 Bench.await("the first events", () -> delivery.acknowledged() >= Payloads.ENTITIES);
                 Bench.pause(SETTLE);
+                reportCpu(bench);
                 return report(bench, database);
             }
         });
+    }
+
+    private static void reportCpu(Bench bench) {
+        Duration time = bench.form().idle();
+        double server = bench.serverCpuMillis();
+        Duration jvm = jvmCpu();
+        Bench.pause(time);
+        double jvmMillis = (double) jvmCpu().minus(jvm).toMillis();
+        bench.figures().add("idle.cpu.server", 100 * (bench.serverCpuMillis() - server) / time.toMillis(), "%");
+        bench.figures().add("idle.cpu.jvm", 100 * jvmMillis / time.toMillis(), "%");
+    }
+
+    private static Duration jvmCpu() {
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
     }
 
     private static boolean report(Bench bench, TestDatabase database) {

@@ -2,7 +2,7 @@
 package dev.fanout.benchmarks;
 
 import static dev.fanout.benchmarks.Ways.FANOUT;
-import static dev.fanout.benchmarks.Ways.FANOUT_UNTOLD;
+import static dev.fanout.benchmarks.Ways.FANOUT_UNSIGNALLED;
 import static dev.fanout.benchmarks.Ways.LOOP_BY_HAND;
 
 import dev.fanout.benchmarks.PacedAppends.Commit;
@@ -30,7 +30,7 @@ final class LatencyFigure implements Figure {
 
     private static final List<Setup> SETUPS = List.of(
             new Setup("local", FANOUT, false),
-            new Setup("untold", FANOUT_UNTOLD, false),
+            new Setup("unsignalled", FANOUT_UNSIGNALLED, false),
             new Setup("loop", LOOP_BY_HAND, false),
             new Setup("remote", FANOUT, true),
             new Setup("loop.remote", LOOP_BY_HAND, true));

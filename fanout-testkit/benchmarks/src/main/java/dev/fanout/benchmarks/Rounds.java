@@ -2,29 +2,29 @@
 package dev.fanout.benchmarks;
 
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /** What each way measured in each round. */
 final class Rounds {
 
-    private final Map<Ways, List<Double>> values = new EnumMap<>(Ways.class);
+    private final Map<Contender, List<Double>> values = new HashMap<>();
 
-    void add(Ways way, double value) {
+    void add(Contender way, double value) {
         values.computeIfAbsent(way, any -> new ArrayList<>()).add(value);
     }
 
-    double median(Ways way) {
+    double median(Contender way) {
         return Statistics.median(of(way));
     }
 
-    double worst(Ways way) {
+    double worst(Contender way) {
         return of(way).stream().mapToDouble(Double::doubleValue).max().orElseThrow();
     }
 
     /** The median of the rounds' own ratios, so that what slows a whole round counts in neither direction. */
-    double medianRatio(Ways way, Ways beside) {
+    double medianRatio(Contender way, Contender beside) {
         List<Double> numerators = of(way);
         List<Double> denominators = of(beside);
         List<Double> ratios = new ArrayList<>();
@@ -34,7 +34,7 @@ final class Rounds {
         return Statistics.median(ratios);
     }
 
-    private List<Double> of(Ways way) {
+    private List<Double> of(Contender way) {
         return values.getOrDefault(way, List.of());
     }
 }

@@ -4,32 +4,32 @@ package dev.fanout.benchmarks;
 import dev.fanout.testkit.TestDatabase;
 
 /** The ways that are compared. */
-enum Ways {
+enum Ways implements Contender {
     /** The three rows by plain JDBC: nothing is notified, nothing is delivered. */
-    ROWS_BY_HAND {
+    ROWS_BY_HAND("rows") {
         @Override
-        Way on(Address address) {
+        public Way on(Address address) {
             return new HandWay(address, false);
         }
     },
     /** The three rows and a NOTIFY; LISTEN, SELECT, handle, DELETE. */
-    LOOP_BY_HAND {
+    LOOP_BY_HAND("loop") {
         @Override
-        Way on(Address address) {
+        public Way on(Address address) {
             return new HandWay(address, true);
         }
     },
-    /** The library, given an ordinary connection of the application's, told of the commit as a framework would. */
-    FANOUT {
+    /** fanout, with {@code committed()} called after each commit, as the Spring integration does. */
+    FANOUT("fanout") {
         @Override
-        Way on(Address address) {
+        public Way on(Address address) {
             return new FanoutWay(address, true);
         }
     },
-    /** The library, never told of a commit. */
-    FANOUT_UNTOLD {
+    /** fanout, without calls of {@code committed()}. */
+    FANOUT_UNSIGNALLED("unsignalled") {
         @Override
-        Way on(Address address) {
+        public Way on(Address address) {
             return new FanoutWay(address, false);
         }
     };
@@ -42,6 +42,14 @@ enum Ways {
         }
     }
 
-    /** Opens this way, bringing up its tables if they are missing. */
-    abstract Way on(Address address);
+    private final String key;
+
+    Ways(String key) {
+        this.key = key;
+    }
+
+    @Override
+    public String key() {
+        return key;
+    }
 }

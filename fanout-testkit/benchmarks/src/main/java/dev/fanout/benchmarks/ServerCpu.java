@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.benchmarks;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
+/** Reads the CPU time of all processes of a PostgreSQL server from Linux's {@code /proc}. */
+final class ServerCpu {
+
+    /** The unit of {@code /proc/PID/stat}, which is a hundredth of a second on every Linux platform. */
+    private static final double MILLIS_PER_TICK = 10;
+
+    private ServerCpu() {}
+
+    /** Returns the milliseconds used so far, including by processes that have exited, or NaN on other systems. */
+    static double millis(long postmaster) {
+        ProcessHandle server = ProcessHandle.of(postmaster).orElseThrow();
+        double running = Stream.concat(Stream.of(server), server.descendants())
+                .mapToDouble(ServerCpu::running)
+                .sum();
+        return running + exited(postmaster);
+    }
+
+    private static double running(ProcessHandle process) {
+        try {
+            return Long.parseLong(read(process.pid(), "schedstat").split(" ", -1)[0]) / 1e6;
+        } catch (IOException exitedMeanwhile) {
+            return 0;
+        }
+    }
+
+    private static double exited(long postmaster) {
+        try {
+            String stat = read(postmaster, "stat");
+            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+            // cutime and cstime
+            return (Long.parseLong(fields[13]) + Long.parseLong(fields[14])) * MILLIS_PER_TICK;
+        } catch (IOException notLinux) {
+            return Double.NaN;
+        }
+    }
+
+    private static String read(long pid, String file) throws IOException {
+        return Files.readString(Path.of("/proc", Long.toString(pid), file));
+    }
+}
