@@ -7,8 +7,8 @@ import dev.fanout.internal.admin.DefaultQueue;
 import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.StreamDeletion;
 import dev.fanout.internal.admin.TenantReader;
+import dev.fanout.internal.append.AppendInterceptorChain;
 import dev.fanout.internal.append.AppendPlan;
-import dev.fanout.internal.append.Interceptors;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.runtime.Arguments;
 import dev.fanout.spi.Appends.Work;
@@ -126,10 +126,10 @@ public final class Fanout<T> implements AutoCloseable {
      */
     public List<Appended> append(T tx, List<Append> batch) {
         List<Append> appends = Arguments.requireNonNullElements("batch", batch);
-        Interceptors interceptors = engine.engineConfig().interceptors();
-        return interceptors.isEmpty()
+        AppendInterceptorChain appendInterceptorChain = engine.engineConfig().appendInterceptorChain();
+        return appendInterceptorChain.isEmpty()
                 ? write(tx, plan(tx, appends))
-                : interceptors.append(appends, extended -> plan(tx, extended), plan -> write(tx, plan));
+                : appendInterceptorChain.append(appends, extended -> plan(tx, extended), plan -> write(tx, plan));
     }
 
     private AppendPlan plan(T tx, List<Append> batch) {

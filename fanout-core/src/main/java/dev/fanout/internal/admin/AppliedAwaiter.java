@@ -9,7 +9,7 @@ import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.internal.await.AppliedProbe;
-import dev.fanout.internal.await.RemoteWaits;
+import dev.fanout.internal.await.RemoteWaitCoordinator;
 import dev.fanout.internal.await.WaiterRegistry.Wait;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.engine.NotificationRouter;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Waits for a child to apply an event. A local child signals the waiter directly; a remote child's owner notifies it
- * ({@link RemoteWaits}). The waiter is idle between queries, and polls with backoff only if it cannot be notified.
+ * ({@link RemoteWaitCoordinator}). The waiter is idle between queries, and polls with backoff only if it cannot be notified.
  * <p>Queries run on platform threads, one at a time, so that an unresponsive store, or a pool that the caller has
  * exhausted, cannot extend the wait beyond its timeout.
  *
@@ -250,9 +250,9 @@ public final class AppliedAwaiter<T> {
             boolean isHere = notificationRouter.runs(awaited.child(), awaited.partition());
             boolean listening = isHere || notificationRouter.listen();
             if (listening && left(nextRequest) <= 0) {
-                nextRequest = platform.nanoTime() + RemoteWaits.REQUEST_INTERVAL.toNanos();
+                nextRequest = platform.nanoTime() + RemoteWaitCoordinator.REQUEST_INTERVAL.toNanos();
                 if (!isHere) {
-                    notificationRouter.remoteWaits().request(awaited);
+                    notificationRouter.remoteWaitCoordinator().request(awaited);
                 }
             }
             return listening;

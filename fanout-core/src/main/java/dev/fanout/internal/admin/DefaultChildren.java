@@ -12,7 +12,7 @@ import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.engine.EngineBuilder;
 import dev.fanout.internal.runtime.Arguments;
 import dev.fanout.internal.topology.ChildValidator;
-import dev.fanout.internal.topology.Declarations;
+import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.DeliveryPath;
 import dev.fanout.internal.topology.StreamTreeValidator;
 import dev.fanout.spi.Attachments;
@@ -66,8 +66,8 @@ public final class DefaultChildren<T> implements Children<T> {
                         Stream.of(child))
                 .toList());
         engine.engineConfig().childFilter(child);
-        boolean attached =
-                attachments().attach(Declarations.declared(child, engine.store().platform()));
+        boolean attached = attachments()
+                .attach(DeclarationMapper.declared(child, engine.store().platform()));
         engine.childRegistry().put(child);
         engine.changed();
         return attached;
@@ -160,7 +160,7 @@ public final class DefaultChildren<T> implements Children<T> {
                 attachment.delay(),
                 engine.childRegistry()
                         .find(attachment.declared())
-                        .filter(spec -> Declarations.matches(spec, attachment, layout))
+                        .filter(spec -> DeclarationMapper.matches(spec, attachment, layout))
                         .isPresent(),
                 stored.needsRebuild(),
                 attachment.generation(),

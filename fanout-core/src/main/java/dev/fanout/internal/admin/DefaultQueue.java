@@ -13,8 +13,8 @@ import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.consumer.ItemClaimer;
+import dev.fanout.internal.engine.DeliveryInterceptorChain;
 import dev.fanout.internal.engine.Engine;
-import dev.fanout.internal.engine.InterceptedCalls;
 import dev.fanout.internal.json.JsonbValidator;
 import dev.fanout.internal.runtime.Arguments;
 import dev.fanout.internal.runtime.SafeLogger;
@@ -207,7 +207,9 @@ public final class DefaultQueue implements Queue {
             LOG.info("queue={} the database can't be reached; the consumer begins when it can", name);
         }
         return engine.consumers()
-                .consume(name, InterceptedCalls.consumer(engine.engineConfig().interceptors(), name, spec));
+                .consume(
+                        name,
+                        DeliveryInterceptorChain.consumer(engine.engineConfig().appendInterceptorChain(), name, spec));
     }
 
     @Override

@@ -19,7 +19,7 @@ import dev.fanout.UnknownChildException;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.runtime.Arguments;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.topology.Declarations;
+import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.DeliveryPath;
 import dev.fanout.internal.topology.ProjectionCapabilities;
 import dev.fanout.internal.topology.ProjectionGeneration;
@@ -112,7 +112,8 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
                     "it also got events of another stream, through a child that is detached, and would get none of these; pass"
                             + " INCOMPLETE to rebuild without them");
         }
-        store.history().begin(new History.Order(child, form, empties, effects, Declarations.epoch(store.platform())));
+        store.history()
+                .begin(new History.Order(child, form, empties, effects, DeclarationMapper.epoch(store.platform())));
         engine.changed();
         return store.history().latest(child).orElseThrow();
     }

@@ -53,9 +53,9 @@ public final class AppendPlan {
         List<Set<String>> streams = new ArrayList<>(batch.size());
         for (Append append : batch) {
             refuseWithoutEvent(append);
-            Routes.Target target = routes.of(append);
-            resolved.add(resolve(append, target, encoder, platform));
-            streams.add(target.names());
+            Routes.TargetStreams targetStreams = routes.of(append);
+            resolved.add(resolve(append, targetStreams, encoder, platform));
+            streams.add(targetStreams.names());
         }
         if (batch.size() == 1) {
             return new AppendPlan(resolved, streams, List.of(0), routes);
@@ -104,8 +104,9 @@ public final class AppendPlan {
         }
     }
 
-    private static EntityAppend resolve(Append append, Routes.Target target, BatchEncoder encoder, Platform platform) {
-        List<Route> where = target.routes(append.entity());
+    private static EntityAppend resolve(
+            Append append, Routes.TargetStreams targetStreams, BatchEncoder encoder, Platform platform) {
+        List<Route> where = targetStreams.routes(append.entity());
         long headers = NewEvent.size(append.headers());
         List<NewEvent> events = new ArrayList<>(append.events().size());
         for (Append.NewEvent event : append.events()) {

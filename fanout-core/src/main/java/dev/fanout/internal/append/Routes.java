@@ -29,16 +29,16 @@ public final class Routes {
     private final Layout layout;
     private final Map<String, Layout.Stream> byName = new TreeMap<>();
     private final Map<String, String> parents = new TreeMap<>();
-    private final Map<String, Target> byType = new HashMap<>();
+    private final Map<String, TargetStreams> byType = new HashMap<>();
     private final Set<String> deleted = new TreeSet<>();
 
     /** The streams that an append is routed to, and their names. */
-    public record Target(List<Layout.Stream> streams, Set<String> names) {
+    public record TargetStreams(List<Layout.Stream> streams, Set<String> names) {
 
-        private static final Target NOWHERE = of(List.of());
+        private static final TargetStreams NOWHERE = of(List.of());
 
-        private static Target of(List<Layout.Stream> streams) {
-            return new Target(
+        private static TargetStreams of(List<Layout.Stream> streams) {
+            return new TargetStreams(
                     List.copyOf(streams),
                     streams.stream().map(Layout.Stream::name).collect(Collectors.toUnmodifiableSet()));
         }
@@ -97,8 +97,8 @@ public final class Routes {
         return Set.copyOf(deleted);
     }
 
-    private Target streamsForType(String type) {
-        return Target.of(byName.values().stream()
+    private TargetStreams streamsForType(String type) {
+        return TargetStreams.of(byName.values().stream()
                 .filter(stream -> stream.entityTypes().contains(type))
                 .toList());
     }
@@ -115,13 +115,13 @@ public final class Routes {
      * @throws AppendRefusedException if the append names an undeclared stream, or matches no stream and is not
      *     history-only
      */
-    public Target of(Append append) {
-        Target target = append.streams().isEmpty() ? byEntityType(append) : named(append);
+    public TargetStreams of(Append append) {
+        TargetStreams targetStreams = append.streams().isEmpty() ? byEntityType(append) : named(append);
         if (append.isHistoryOnly()) {
             checkNoStreams(append);
-            return Target.NOWHERE;
+            return TargetStreams.NOWHERE;
         }
-        return target;
+        return targetStreams;
     }
 
     private static void checkNoStreams(Append append) {
@@ -142,18 +142,18 @@ public final class Routes {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    private Target byEntityType(Append append) {
+    private TargetStreams byEntityType(Append append) {
         String type = append.entity().type();
-        Target target = byType.get(type);
-        if (target == null && !append.isHistoryOnly()) {
+        TargetStreams targetStreams = byType.get(type);
+        if (targetStreams == null && !append.isHistoryOnly()) {
             throw new AppendRefusedException("entity type '" + type + "' of " + append
                     + " is carried by no stream (entity types of the streams: " + new TreeSet<>(byType.keySet())
                     + "): declare it with entities(..), name streams with publish(..), or say historyOnly()");
         }
-        return target == null ? Target.NOWHERE : target;
+        return targetStreams == null ? TargetStreams.NOWHERE : targetStreams;
     }
 
-    private Target named(Append append) {
+    private TargetStreams named(Append append) {
         List<Layout.Stream> streams = new ArrayList<>();
         for (String name : new TreeSet<>(append.streams())) {
             Layout.Stream stream = byName.get(name);
@@ -171,7 +171,7 @@ public final class Routes {
             }
             streams.add(stream);
         }
-        return Target.of(streams);
+        return TargetStreams.of(streams);
     }
 
     /** Returns the function that routes a parent stream's events to a child stream. */

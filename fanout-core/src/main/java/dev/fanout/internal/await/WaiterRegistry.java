@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WaiterRegistry {
 
-    private record Key(String child, long entity) {}
+    private record WaiterKey(String child, long entity) {}
 
     /**
      * One registered wait.
@@ -39,8 +39,8 @@ public final class WaiterRegistry {
             @Nullable UUID event,
             CompletableFuture<Optional<Applied>> done) {
 
-        private Key key() {
-            return new Key(child, entity);
+        private WaiterKey waiterKey() {
+            return new WaiterKey(child, entity);
         }
 
         /**
@@ -54,7 +54,7 @@ public final class WaiterRegistry {
         }
     }
 
-    private final Map<Key, List<Wait>> waits = new HashMap<>();
+    private final Map<WaiterKey, List<Wait>> waits = new HashMap<>();
 
     private volatile Consumer<String> appliedListener = child -> {};
 
@@ -82,16 +82,16 @@ public final class WaiterRegistry {
 
     private synchronized Wait begin(String child, long entity, long version, @Nullable UUID event) {
         Wait wait = new Wait(child, entity, version, event, new CompletableFuture<>());
-        waits.computeIfAbsent(wait.key(), key -> new ArrayList<>()).add(wait);
+        waits.computeIfAbsent(wait.waiterKey(), waiterKey -> new ArrayList<>()).add(wait);
         return wait;
     }
 
     /** Removes a wait, whether or not it has completed. */
     public synchronized void end(Wait wait) {
-        List<Wait> all = waits.getOrDefault(wait.key(), List.of());
+        List<Wait> all = waits.getOrDefault(wait.waiterKey(), List.of());
         all.remove(wait);
         if (all.isEmpty()) {
-            waits.remove(wait.key());
+            waits.remove(wait.waiterKey());
         }
     }
 
@@ -126,6 +126,6 @@ public final class WaiterRegistry {
     }
 
     private List<Wait> of(String child, long entity) {
-        return waits.getOrDefault(new Key(child, entity), List.of());
+        return waits.getOrDefault(new WaiterKey(child, entity), List.of());
     }
 }

@@ -36,6 +36,6 @@ public final class DrainingLeases {
 
     /** Returns whether a worker of a child, or of one of its generations, has yet to end. */
     public boolean has(String child) {
-        return resources.stream().anyMatch(resource -> Resource.Partition.isOf(child, resource));
+        return resources.stream().anyMatch(resource -> Resource.PartitionResource.isOf(child, resource));
     }
 }

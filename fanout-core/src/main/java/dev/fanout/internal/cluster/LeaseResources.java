@@ -3,7 +3,7 @@ package dev.fanout.internal.cluster;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.internal.cluster.Reconciler.Job;
-import dev.fanout.internal.topology.Declarations;
+import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.StreamPartition;
@@ -35,13 +35,13 @@ public final class LeaseResources<T> {
         this.layout = layout;
         this.specs = specs;
         this.incarnation = incarnation;
-        layout.streams().forEach(stream -> add(new Resource.Lane<>(stream.lane()), Set.of(), Set.of()));
-        add(new Resource.Retention<>(), Set.of(), Set.of());
+        layout.streams().forEach(stream -> add(new Resource.LaneResource<>(stream.lane()), Set.of(), Set.of()));
+        add(new Resource.RetentionResource<>(), Set.of(), Set.of());
         for (ChildSpec<T> spec : specs) {
             List<Attachment> attached = layout.attachments().stream()
                     .filter(attachment -> attachment.declared().equals(spec.name()))
                     .toList();
-            if (!attached.stream().allMatch(attachment -> Declarations.matches(spec, attachment, layout))) {
+            if (!attached.stream().allMatch(attachment -> DeclarationMapper.matches(spec, attachment, layout))) {
                 replaced.add(spec.name());
                 continue;
             }
@@ -49,7 +49,7 @@ public final class LeaseResources<T> {
             layout.rebuilds().stream()
                     .filter(rebuild -> rebuild.child().equals(spec.name()))
                     .forEach(rebuild -> add(
-                            new Resource.Rebuild<>(spec, rebuild),
+                            new Resource.RebuildResource<>(spec, rebuild),
                             NodeCapabilities.requiredToCoordinate(rebuild, layout),
                             NodeCapabilities.preferredToCoordinate(rebuild)));
         }
@@ -64,7 +64,7 @@ public final class LeaseResources<T> {
         Set<String> needs = NodeCapabilities.requiredToRun(attachment, layout);
         for (int no = 0; no < stream.partitions(); no++) {
             StreamPartition partition = new StreamPartition(stream.no(), no);
-            add(new Resource.Partition<>(spec, attachment, partition, incarnation), needs, Set.of());
+            add(new Resource.PartitionResource<>(spec, attachment, partition, incarnation), needs, Set.of());
         }
     }
 

@@ -4,9 +4,9 @@ package dev.fanout.internal.cluster;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.OutageTracker;
 import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
@@ -103,7 +103,7 @@ public final class Reconciler implements Worker, LeaseGuard {
     private final Settings settings;
     private final Platform platform;
     private final FanoutListener listener;
-    private final OutageTracker outageTracker;
+    private final DatabaseOutageTracker databaseOutageTracker;
     private final Runnable passSoon;
     private final FailureDetector failureDetector = new FailureDetector();
     private final Map<String, RunningJob> running = new ConcurrentHashMap<>();
@@ -146,7 +146,7 @@ public final class Reconciler implements Worker, LeaseGuard {
             Settings settings,
             Platform platform,
             FanoutListener listener,
-            OutageTracker outageTracker,
+            DatabaseOutageTracker databaseOutageTracker,
             Runnable passSoon) {
         this.leases = leases;
         this.membership = membership;
@@ -154,7 +154,7 @@ public final class Reconciler implements Worker, LeaseGuard {
         this.settings = settings;
         this.platform = platform;
         this.listener = listener;
-        this.outageTracker = outageTracker;
+        this.databaseOutageTracker = databaseOutageTracker;
         this.passSoon = passSoon;
     }
 
@@ -287,7 +287,7 @@ public final class Reconciler implements Worker, LeaseGuard {
         } else if (taken || !membership.isSafe(one.lease.node())) {
             one.lost = true;
         } else if (!one.lost) {
-            one.outagesOver = outageTracker.endedOutages();
+            one.outagesOver = databaseOutageTracker.endedOutages();
         }
         if (one.over || one.lost || !desired.contains(one.lease.resource())) {
             stop(one);
@@ -327,7 +327,7 @@ public final class Reconciler implements Worker, LeaseGuard {
         }
         running.remove(one.lease.resource());
         if (one.lost && !one.over) {
-            if (!outageTracker.anySince(one.outagesOver)) {
+            if (!databaseOutageTracker.anySince(one.outagesOver)) {
                 lost++;
             }
             LOG.debug("lease lost resource={} token={}", one.lease.resource(), one.lease.token());
@@ -362,7 +362,7 @@ public final class Reconciler implements Worker, LeaseGuard {
 
     private void begin(Lease lease, Job job) {
         WorkerRunner workerRunner = jobs.begin(lease);
-        running.put(lease.resource(), new RunningJob(lease, job, workerRunner, outageTracker.endedOutages()));
+        running.put(lease.resource(), new RunningJob(lease, job, workerRunner, databaseOutageTracker.endedOutages()));
         listener.leaseTaken(lease.resource(), lease.token());
         workerRunner.signal();
     }

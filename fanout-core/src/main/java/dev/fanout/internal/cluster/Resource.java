@@ -19,7 +19,7 @@ public sealed interface Resource<T> {
     String name();
 
     /** One lane of the outbox, which a relay publishes. */
-    record Lane<T>(int no) implements Resource<T> {
+    record LaneResource<T>(int no) implements Resource<T> {
 
         @Override
         public String name() {
@@ -33,7 +33,7 @@ public sealed interface Resource<T> {
     }
 
     /** The removal of old records, for all streams. */
-    record Retention<T>() implements Resource<T> {
+    record RetentionResource<T>() implements Resource<T> {
 
         /** The lease name. */
         public static final String NAME = "retention";
@@ -45,7 +45,8 @@ public sealed interface Resource<T> {
     }
 
     /** One partition of a child, under one attachment, declaration and incarnation. */
-    record Partition<T>(ChildSpec<T> spec, Layout.Attachment attachment, StreamPartition partition, int incarnation)
+    record PartitionResource<T>(
+            ChildSpec<T> spec, Layout.Attachment attachment, StreamPartition partition, int incarnation)
             implements Resource<T> {
 
         private static final String PREFIX = "child/";
@@ -67,7 +68,7 @@ public sealed interface Resource<T> {
     }
 
     /** The coordination of a rebuild in one of its states. */
-    record Rebuild<T>(ChildSpec<T> spec, Rebuilding rebuild) implements Resource<T> {
+    record RebuildResource<T>(ChildSpec<T> spec, Rebuilding rebuild) implements Resource<T> {
 
         @Override
         public String name() {

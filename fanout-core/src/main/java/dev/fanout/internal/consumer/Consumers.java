@@ -5,10 +5,10 @@ import dev.fanout.Consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
-import dev.fanout.internal.lag.StarvationPublisher;
+import dev.fanout.internal.lag.ConsumerOutagePublisher;
 import dev.fanout.internal.log.EventCache;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.runtime.OutageTracker;
+import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.spi.Platform;
@@ -30,8 +30,8 @@ public final class Consumers {
     private final Settings settings;
     private final FanoutListener listener;
     private final Platform platform;
-    private final OutageTracker outageTracker;
-    private final StarvationPublisher starvationPublisher;
+    private final DatabaseOutageTracker databaseOutageTracker;
+    private final ConsumerOutagePublisher consumerOutagePublisher;
     private final Duration starvedAfter;
     private final WarningThrottle warnings;
     private final Predicate<String> isQueue;
@@ -55,17 +55,17 @@ public final class Consumers {
             Duration starvedAfter,
             WarningThrottle warnings,
             Predicate<String> isQueue,
-            StarvationPublisher starvationPublisher,
-            OutageTracker outageTracker) {
+            ConsumerOutagePublisher consumerOutagePublisher,
+            DatabaseOutageTracker databaseOutageTracker) {
         this.store = store;
         this.settings = settings;
         this.listener = listener;
         this.starvedAfter = starvedAfter;
         this.warnings = warnings;
         this.isQueue = isQueue;
-        this.starvationPublisher = starvationPublisher;
+        this.consumerOutagePublisher = consumerOutagePublisher;
         this.platform = store.platform();
-        this.outageTracker = outageTracker;
+        this.databaseOutageTracker = databaseOutageTracker;
         this.eventCache = new EventCache(store.claims());
     }
 
@@ -80,7 +80,7 @@ public final class Consumers {
 
     private DepthMonitor depthMonitor(String queue) {
         return depthMonitors.computeIfAbsent(
-                queue, name -> new DepthMonitor(name, store, listener, outageTracker, warnings));
+                queue, name -> new DepthMonitor(name, store, listener, databaseOutageTracker, warnings));
     }
 
     /** Records that a child has enqueued items. Ignores children that are not queues. */
@@ -150,16 +150,16 @@ public final class Consumers {
 
         RunningConsumer(String queue, String name, ConsumerSpec spec) {
             this.itemClaimer = itemClaimer(queue);
-            StarvationReporter reporter =
-                    new StarvationReporter(queue, starvationPublisher, starvedAfter, warnings, platform);
+            ConsumerOutageReporter reporter =
+                    new ConsumerOutageReporter(queue, consumerOutagePublisher, starvedAfter, warnings, platform);
             ItemLeases itemLeases = new ItemLeases(platform, spec.lease(), this::signalRenewal);
             this.renewal = new WorkerRunner(
                     platform,
                     new LeaseRenewer(name + "/leases", itemClaimer, itemLeases, spec.lease(), platform),
-                    outageTracker);
+                    databaseOutageTracker);
             this.consumerWorker =
                     new ConsumerWorker(name, itemClaimer, spec, settings, platform, reporter, itemLeases, signal);
-            this.workerRunner = new WorkerRunner(platform, consumerWorker, outageTracker);
+            this.workerRunner = new WorkerRunner(platform, consumerWorker, databaseOutageTracker);
         }
 
         private void signal() {

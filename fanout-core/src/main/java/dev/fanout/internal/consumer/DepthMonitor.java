@@ -2,8 +2,8 @@
 package dev.fanout.internal.consumer;
 
 import dev.fanout.FanoutListener;
+import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.OutageTracker;
 import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.Worker;
@@ -67,7 +67,7 @@ final class DepthMonitor {
             String queue,
             Store<?> store,
             FanoutListener listener,
-            OutageTracker outageTracker,
+            DatabaseOutageTracker databaseOutageTracker,
             WarningThrottle warnings) {
         this.warnings = warnings;
         this.queue = queue;
@@ -77,7 +77,7 @@ final class DepthMonitor {
         this.platform = store.platform();
         this.recountedAt = platform.nanoTime();
         this.pages = new BacklogPager(queue, claims, PAGE_SIZE);
-        this.workerRunner = new WorkerRunner(store.platform(), new CountWorker(), outageTracker);
+        this.workerRunner = new WorkerRunner(store.platform(), new CountWorker(), databaseOutageTracker);
     }
 
     CompletableFuture<Void> stop() {

@@ -38,9 +38,9 @@ final class FailureClassifier {
     /** An item that has not failed again for this long is assumed settled by another consumer. */
     private final long staleAfter;
 
-    private final Map<Long, Failure> failures = new LinkedHashMap<>();
+    private final Map<Long, ItemFailure> failures = new LinkedHashMap<>();
     /** The failures since the last success that did not count, oldest first. */
-    private final Map<Long, Failure> undecided = new LinkedHashMap<>();
+    private final Map<Long, ItemFailure> undecided = new LinkedHashMap<>();
 
     /** The instances that have failed since the last success, or were tried during backoff, by tenant. */
     private final Map<String, Set<Long>> tried = new HashMap<>();
@@ -63,7 +63,7 @@ final class FailureClassifier {
     /** The time is that of the first failure, or of the isolation. */
     private record FailedEvent(long successes, long since, boolean isolated) {}
 
-    private record Failure(Line line, long successes, long aloneSince, long lastFailedAt) {}
+    private record ItemFailure(Line line, long successes, long aloneSince, long lastFailedAt) {}
 
     FailureClassifier(Platform platform, Settings settings) {
         this.platform = platform;
@@ -98,12 +98,12 @@ final class FailureClassifier {
     private boolean counts(ClaimedItem item, Outcome outcome) {
         long now = platform.nanoTime();
         long no = item.claim().no();
-        Failure before = failures.remove(no);
+        ItemFailure before = failures.remove(no);
         boolean othersSucceeded = before != null && successes > before.successes();
         undecided.remove(no);
         long since = before == null || othersSucceeded || !undecided.isEmpty() ? now : before.aloneSince();
-        Failure failure = new Failure(item.line(), successes, since, now);
-        failures.put(no, failure);
+        ItemFailure itemFailure = new ItemFailure(item.line(), successes, since, now);
+        failures.put(no, itemFailure);
         if (failures.size() > MAX_REMEMBERED) {
             failures.remove(failures.keySet().iterator().next());
         }
@@ -114,7 +114,7 @@ final class FailureClassifier {
         }
         boolean counts = othersSucceeded || now - since > undecidedFor;
         if (!counts) {
-            undecided.put(no, failure);
+            undecided.put(no, itemFailure);
             tried(item.line());
         }
         return counts;
@@ -143,24 +143,29 @@ final class FailureClassifier {
     /** Keeps an undecided failure from going stale while its item is postponed, which would make another item look alone. */
     void postponed(ClaimedItem item) {
         long no = item.claim().no();
-        Failure failure = undecided.remove(no);
-        if (failure != null) {
+        ItemFailure itemFailure = undecided.remove(no);
+        if (itemFailure != null) {
             undecided.put(
-                    no, new Failure(failure.line(), failure.successes(), failure.aloneSince(), platform.nanoTime()));
+                    no,
+                    new ItemFailure(
+                            itemFailure.line(),
+                            itemFailure.successes(),
+                            itemFailure.aloneSince(),
+                            platform.nanoTime()));
         }
     }
 
     /** Returns some of the instances with an undecided failure. */
     List<Line> undecidedInstances() {
         return undecided.values().stream()
-                .map(Failure::line)
+                .map(ItemFailure::line)
                 .distinct()
                 .limit(MAX_UNRELATED)
                 .toList();
     }
 
     private void evictStale(long now) {
-        Iterator<Failure> oldest = undecided.values().iterator();
+        Iterator<ItemFailure> oldest = undecided.values().iterator();
         while (oldest.hasNext() && now - oldest.next().lastFailedAt() > staleAfter) {
             oldest.remove();
         }

@@ -220,13 +220,13 @@ public final class ItemClaimer {
         List<Claim> gone = new ArrayList<>();
         List<Claim> unreadable = new ArrayList<>();
         for (Claim claim : got) {
-            EventCache.Key key = EventCache.Key.of(claim);
-            Event event = found.events().get(key);
+            EventCache.EventKey eventKey = EventCache.EventKey.of(claim);
+            Event event = found.events().get(eventKey);
             Line line = names.get(claim.line());
             if (event != null && line != null) {
                 items.add(new ClaimedItem(queue, line, claim, event));
             } else {
-                (found.unreadable().contains(key) ? unreadable : gone).add(claim);
+                (found.unreadable().contains(eventKey) ? unreadable : gone).add(claim);
             }
         }
         // A server that is short of memory fails every read. That counts against an event only if it persists.
@@ -350,12 +350,12 @@ public final class ItemClaimer {
             return List.of();
         }
         List<Claims.Dead> dead = claims.dead(List.of(line.get().no()), limit);
-        Map<EventCache.Key, Event> events = eventCache
+        Map<EventCache.EventKey, Event> events = eventCache
                 .of(queue, dead.stream().map(Claims.Dead::claim).toList())
                 .events();
         List<Dead> all = new ArrayList<>();
         for (Claims.Dead one : dead) {
-            Event event = events.get(EventCache.Key.of(one.claim()));
+            Event event = events.get(EventCache.EventKey.of(one.claim()));
             if (event != null) {
                 all.add(new Dead(new ClaimedItem(queue, line.get(), one.claim(), event), one.cause(), one.diedAt()));
             }

@@ -16,10 +16,10 @@ final class ItemLeases {
     private final Platform platform;
     private final long leaseNanos;
     private final Runnable onLeased;
-    private final IdentityHashMap<Item, Lease> leases = new IdentityHashMap<>();
+    private final IdentityHashMap<Item, ItemLease> leases = new IdentityHashMap<>();
 
     /** Starts before the request to the store, so that the lease expires locally first. */
-    private record Lease(long since, boolean isLost) {}
+    private record ItemLease(long since, boolean isLost) {}
 
     ItemLeases(Platform platform, Duration lease, Runnable onLeased) {
         this.platform = platform;
@@ -29,7 +29,7 @@ final class ItemLeases {
 
     void leased(List<Item> items, long requestedAt) {
         synchronized (this) {
-            items.forEach(item -> leases.put(item, new Lease(requestedAt, false)));
+            items.forEach(item -> leases.put(item, new ItemLease(requestedAt, false)));
         }
         if (!items.isEmpty()) {
             onLeased.run();
@@ -38,11 +38,11 @@ final class ItemLeases {
 
     /** Ignores items that were settled while the renewal ran, as {@link #lost} does. */
     synchronized void renewed(List<Item> items, long requestedAt) {
-        items.forEach(item -> leases.replace(item, new Lease(requestedAt, false)));
+        items.forEach(item -> leases.replace(item, new ItemLease(requestedAt, false)));
     }
 
     synchronized void lost(List<Item> items) {
-        items.forEach(item -> leases.replace(item, new Lease(0, true)));
+        items.forEach(item -> leases.replace(item, new ItemLease(0, true)));
     }
 
     synchronized void settled(List<ClaimedItem> items) {
@@ -55,7 +55,7 @@ final class ItemLeases {
 
     /** Returns whether the lease is certainly still held. */
     synchronized boolean isOwn(Item item) {
-        Lease lease = leases.get(item);
+        ItemLease lease = leases.get(item);
         return lease != null && !lease.isLost() && platform.nanoTime() - lease.since() < leaseNanos;
     }
 
@@ -77,7 +77,7 @@ final class ItemLeases {
                 .orElse(Long.MAX_VALUE);
     }
 
-    private long renewedIn(Lease lease, long now) {
+    private long renewedIn(ItemLease lease, long now) {
         return lease.isLost() ? Long.MAX_VALUE : lease.since() + leaseNanos / 2 - now;
     }
 

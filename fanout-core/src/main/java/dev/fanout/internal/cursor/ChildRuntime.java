@@ -3,13 +3,13 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Projection;
+import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.delivery.ChildHealth;
 import dev.fanout.internal.delivery.CursorState;
-import dev.fanout.internal.delivery.Delivery;
 import dev.fanout.internal.delivery.ExternalDelivery;
 import dev.fanout.internal.delivery.ProjectionInvoker;
 import dev.fanout.internal.delivery.TransactionalDelivery;
-import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Forward;
@@ -41,7 +41,7 @@ public record ChildRuntime<T>(
         Supplier<ChildFilter> pathFilter,
         ChildHealth childHealth,
         @Nullable StreamForwarding streamForwarding,
-        Delivery.@Nullable Factory queueDeliveryFactory,
+        BatchDelivery.@Nullable Factory queueDeliveryFactory,
         int incarnation,
         ChildSpec<T> intercepted,
         ChildSpec<T> interceptedForHistory) {
@@ -53,7 +53,7 @@ public record ChildRuntime<T>(
             Supplier<ChildFilter> pathFilter,
             ChildHealth childHealth,
             @Nullable StreamForwarding streamForwarding,
-            Delivery.@Nullable Factory queueDeliveryFactory,
+            BatchDelivery.@Nullable Factory queueDeliveryFactory,
             int incarnation) {
         this(
                 spec,
@@ -91,18 +91,18 @@ public record ChildRuntime<T>(
      * Creates the delivery for one partition. {@code name} MUST be the attachment's name, because transactions are
      * limited per name: a new generation has to catch up while the child's own transactions all wait for the switch.
      */
-    Delivery<T> delivery(
+    BatchDelivery<T> batchDelivery(
             String name,
-            CursorStores<T> cursorStores,
+            CursorStoreAccess<T> cursorStoreAccess,
             ProjectionInvoker projectionInvoker,
             CursorState<T> cursorState,
             BooleanSupplier owned,
             Platform platform) {
         if (queueDeliveryFactory != null) {
-            return queueDeliveryFactory.make(childFilter, projectionInvoker, cursorState, cursorStores, platform);
+            return queueDeliveryFactory.make(childFilter, projectionInvoker, cursorState, cursorStoreAccess, platform);
         }
         if (streamForwarding != null) {
-            return Delivery.forward();
+            return BatchDelivery.forward();
         }
         Projection external = intercepted.projection();
         if (external == null) {
@@ -110,7 +110,7 @@ public record ChildRuntime<T>(
                     name,
                     Objects.requireNonNull(intercepted.transactional()),
                     projectionInvoker,
-                    cursorStores.cursors(),
+                    cursorStoreAccess.cursors(),
                     platform);
         }
         return new ExternalDelivery<>(external, spec.concurrency(), projectionInvoker, owned, platform);

@@ -5,21 +5,21 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.cursor.SlabSelector.Lookahead;
-import dev.fanout.internal.cursor.SlabSelector.Selection;
+import dev.fanout.internal.cursor.BatchSelector.Lookahead;
+import dev.fanout.internal.cursor.BatchSelector.Selection;
+import dev.fanout.internal.delivery.BatchDelivery;
+import dev.fanout.internal.delivery.BatchPlan;
+import dev.fanout.internal.delivery.BatchPlan.Due;
+import dev.fanout.internal.delivery.BatchPlanner;
+import dev.fanout.internal.delivery.BatchSizer;
 import dev.fanout.internal.delivery.CursorState;
-import dev.fanout.internal.delivery.Delivery;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.FilterRunner;
 import dev.fanout.internal.delivery.ProjectionInvoker;
 import dev.fanout.internal.delivery.RetryTracker;
 import dev.fanout.internal.delivery.RetryTracker.Poison;
-import dev.fanout.internal.delivery.SlabPlan;
-import dev.fanout.internal.delivery.SlabPlan.Due;
-import dev.fanout.internal.delivery.SlabPlanner;
-import dev.fanout.internal.delivery.SlabSizer;
 import dev.fanout.internal.log.CacheInvalidation;
-import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
@@ -48,10 +48,10 @@ import org.jspecify.annotations.Nullable;
  * Delivers one partition to one child. Each step runs a pipeline:
  *
  * <ol>
- *   <li><b>Select</b> a batch at the cursor ({@link SlabSelector}).
- *   <li><b>Plan</b> it, dropping the records that the filter or the gate rejects ({@link SlabPlanner}).
+ *   <li><b>Select</b> a batch at the cursor ({@link BatchSelector}).
+ *   <li><b>Plan</b> it, dropping the records that the filter or the gate rejects ({@link BatchPlanner}).
  *   <li><b>Deliver</b> the rest in {@link DeliveryOrder}, and wait for every acknowledgement ({@link DeliveryAttempt}).
- *   <li><b>Checkpoint</b> the gates and the cursor, fenced by the lease ({@link SlabCheckpointer}). A transactional projection
+ *   <li><b>Checkpoint</b> the gates and the cursor, fenced by the lease ({@link BatchCheckpointer}). A transactional projection
  *       commits its checkpoint during delivery, together with its own writes.
  * </ol>
  *
@@ -70,7 +70,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the transaction handle of the store
  */
-public final class CursorWorker<T> implements Worker, LogCache.Reader {
+public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
 
     private static final int FIRST_BATCH = 512;
 
@@ -85,14 +85,14 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     private final StreamPartition partition;
     private final ChildRuntime<T> childRuntime;
     private final FilterRunner filterRunner;
-    private final Delivery<T> delivery;
+    private final BatchDelivery<T> batchDelivery;
     private final CursorState<T> cursorState;
     private final PartitionReader partitionReader;
-    private final SlabSelector slabSelector;
+    private final BatchSelector batchSelector;
     private final DeliveryOrder deliveryOrder;
     private final ParkedRedelivery<T> parkedRedelivery;
     private final RetryTracker retryTracker;
-    private final SlabSizer slabSizer;
+    private final BatchSizer batchSizer;
     private final Settings settings;
     private final FanoutListener listener;
     private final LeaseGuard leaseGuard;
@@ -111,7 +111,7 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
             Lease lease,
             Attachment attachment,
             StreamPartition partition,
-            CursorStores<T> cursorStores,
+            CursorStoreAccess<T> cursorStoreAccess,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
             Runnable signal) {
@@ -130,10 +130,10 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         ProjectionInvoker projectionInvoker =
                 new ProjectionInvoker(platform, settings.handlerTimeout(), cursorReporter, childRuntime.incarnation());
         this.cursorState = new CursorState<>(
-                lease, attachment, partition.partition(), cursorStores.cursors(), settings.slabRecords());
-        this.delivery = childRuntime.delivery(
+                lease, attachment, partition.partition(), cursorStoreAccess.cursors(), settings.slabRecords());
+        this.batchDelivery = childRuntime.batchDelivery(
                 attachment.child(),
-                cursorStores,
+                cursorStoreAccess,
                 projectionInvoker,
                 cursorState,
                 () -> leaseGuard.holds(lease),
@@ -142,16 +142,16 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
                 childRuntime.childFilter(),
                 childRuntime.pathFilter(),
                 projectionInvoker,
-                cursorStores.source() == RecordSource.HISTORY);
+                cursorStoreAccess.source() == RecordSource.HISTORY);
         MemoryBudget memoryBudget = cursorContext.memoryBudget();
         this.parkedRedelivery = new ParkedRedelivery<>(
                 attachment,
                 partition.partition(),
-                cursorStores.parked(),
+                cursorStoreAccess.parked(),
                 childRuntime,
                 filterRunner,
-                delivery,
-                new SlabSizer(memoryBudget, FIRST_PAGE),
+                batchDelivery,
+                new BatchSizer(memoryBudget, FIRST_PAGE),
                 platform,
                 cursorState,
                 this::onCheckpoint);
@@ -159,16 +159,16 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         Backoff backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.pacer = new CursorPacer(platform, backoff);
         this.retryTracker = new RetryTracker(childRuntime.childHealth(), settings, backoff);
-        this.slabSizer = new SlabSizer(memoryBudget, FIRST_BATCH);
-        this.partitionReader = new PartitionReader(partition, attachment, cursorStores, logCache);
+        this.batchSizer = new BatchSizer(memoryBudget, FIRST_BATCH);
+        this.partitionReader = new PartitionReader(partition, attachment, cursorStoreAccess, logCache);
         TenantLookahead tenantLookahead = new TenantLookahead(partitionReader, settings, memoryBudget, platform);
         this.deliveryOrder = new DeliveryOrder(tenantLookahead, platform);
-        this.slabSelector = new SlabSelector(
+        this.batchSelector = new BatchSelector(
                 partitionReader,
                 tenantLookahead,
                 settings,
                 memoryBudget,
-                slabSizer,
+                batchSizer,
                 platform,
                 childRuntime.spec().concurrency());
     }
@@ -247,12 +247,12 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
                 return redeliverParked();
             }
             return processBatch()
-                    .orSooner(delivery.runBackgroundWork())
+                    .orSooner(batchDelivery.runBackgroundWork())
                     .orSooner(redeliveryScheduler.isRequested() ? NextStep.NOW : NextStep.ON_SIGNAL);
         } catch (StoreUnavailableException lost) {
             invalidate();
             // The batch may have been too large for the network timeout.
-            slabSizer.shrink();
+            batchSizer.shrink();
             throw lost;
         } catch (FencedException stale) {
             fenced = true;
@@ -275,17 +275,17 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
 
     /** Shrinks the batch, down to one record, so that only the unreadable record blocks the cursor. */
     private NextStep shrinkBatch(Throwable cause) {
-        boolean lookedFurther = slabSelector.suspendLookahead(cursorState.position());
+        boolean lookedFurther = batchSelector.suspendLookahead(cursorState.position());
         invalidate();
         reload();
         if (lookedFurther) {
             return NextStep.NOW;
         }
-        if (slabSizer.isSmallest()) {
+        if (batchSizer.isSmallest()) {
             return pausePartition(Outcome.failed(cause));
         }
-        slabSizer.shrink();
-        cursorReporter.unreadable(cursorState.position(), slabSizer.records(), cause);
+        batchSizer.shrink();
+        cursorReporter.unreadable(cursorState.position(), batchSizer.records(), cause);
         return NextStep.NOW;
     }
 
@@ -293,23 +293,24 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
         cacheInvalidation.apply();
         cursorState.invalidate();
         retryTracker.clear();
-        slabSelector.reset();
+        batchSelector.reset();
         redeliveryScheduler.request();
     }
 
     /** Processes one page of a requeue or discard request. */
     private NextStep redeliverParked() throws Exception {
-        ParkedRedelivery.Page page;
+        ParkedRedelivery.PageResult pageResult;
         boolean done = false;
         try {
-            page = parkedRedelivery.next();
-            done = !page.worked();
+            pageResult = parkedRedelivery.next();
+            done = !pageResult.worked();
         } finally {
             if (!done) {
                 redeliveryScheduler.request();
             }
         }
-        return page.refusal()
+        return pageResult
+                .refusal()
                 .map(refusal -> DeliveryResult.pausesPartition(refusal) ? pausePartition(refusal) : NextStep.NOW)
                 .orElse(NextStep.NOW);
     }
@@ -321,29 +322,29 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
             pacer.recordBatch(false);
             return selection.dueIn().map(pacer::sleep).map(NextStep::after).orElse(NextStep.ON_SIGNAL);
         }
-        if (pacer.tryLinger(selection.records().size(), slabSizer.records())) {
+        if (pacer.tryLinger(selection.records().size(), batchSizer.records())) {
             return NextStep.after(settings.linger());
         }
-        pacer.recordBatch(selection.lookahead() == Lookahead.NONE && selection.slab() >= slabSizer.records());
+        pacer.recordBatch(selection.lookahead() == Lookahead.NONE && selection.slab() >= batchSizer.records());
 
-        Batch<T> batch = plan(selection);
-        DeliveryAttempt<T> attempt = deliver(batch);
-        Progress progress = checkpoint(batch, attempt);
+        PlannedBatch<T> plannedBatch = plan(selection);
+        DeliveryAttempt<T> attempt = deliver(plannedBatch);
+        StepProgress stepProgress = checkpoint(plannedBatch, attempt);
 
-        long nanos = platform.nanoTime() - batch.begun();
-        slabSelector.took(selection, attempt, nanos);
+        long nanos = platform.nanoTime() - plannedBatch.begun();
+        batchSelector.took(selection, attempt, nanos);
         deliveryOrder.recordOverhead(nanos - attempt.deliveryNanos());
-        return scheduleNext(batch, attempt, progress);
+        return scheduleNext(plannedBatch, attempt, stepProgress);
     }
 
     private Selection select() {
         retryTracker.dropSettled(cursorState.cursor().position(), cursorState.ahead());
-        return slabSelector.select(cursorState, retryTracker);
+        return batchSelector.select(cursorState, retryTracker);
     }
 
-    private Batch<T> plan(Selection selection) {
+    private PlannedBatch<T> plan(Selection selection) {
         long begun = platform.nanoTime();
-        SlabPlanner planner = new SlabPlanner(
+        BatchPlanner planner = new BatchPlanner(
                 selection.records(),
                 selection.slab(),
                 filterRunner,
@@ -352,21 +353,21 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
                 childRuntime.latestOnly(),
                 platform,
                 begun);
-        SlabPlan plan = planner.plan();
-        SlabCheckpointer<T> checkpointer = new SlabCheckpointer<>(
+        BatchPlan plan = planner.plan();
+        BatchCheckpointer<T> checkpointer = new BatchCheckpointer<>(
                 plan, cursorState, childRuntime, this::onCheckpoint, parkedRedelivery.parkedUpTo(plan.first()));
-        return new Batch<>(selection, planner, checkpointer, begun);
+        return new PlannedBatch<>(selection, planner, checkpointer, begun);
     }
 
-    private DeliveryAttempt<T> deliver(Batch<T> batch) throws Exception {
-        Iterator<List<Due>> chunks = batch.selection().lookahead() == Lookahead.TENANT
-                ? deliveryOrder.timeSliced(batch.planner())
-                : deliveryOrder.inBulk(batch.plan(), retryTracker.entities());
+    private DeliveryAttempt<T> deliver(PlannedBatch<T> plannedBatch) throws Exception {
+        Iterator<List<Due>> chunks = plannedBatch.selection().lookahead() == Lookahead.TENANT
+                ? deliveryOrder.timeSliced(plannedBatch.planner())
+                : deliveryOrder.inBulk(plannedBatch.plan(), retryTracker.entities());
         DeliveryAttempt<T> attempt = new DeliveryAttempt<>(
-                batch.plan(),
+                plannedBatch.plan(),
                 chunks,
-                delivery,
-                batch.checkpointer(),
+                batchDelivery,
+                plannedBatch.checkpointer(),
                 retryTracker,
                 () -> leaseGuard.holds(lease),
                 platform);
@@ -375,41 +376,43 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     }
 
     /** Parks poison entities, and stores whatever the delivery has not already committed. */
-    private Progress checkpoint(Batch<T> batch, DeliveryAttempt<T> attempt) {
-        SlabPlan plan = batch.plan();
-        List<Poison> poison = parkPoison(batch, attempt);
+    private StepProgress checkpoint(PlannedBatch<T> plannedBatch, DeliveryAttempt<T> attempt) {
+        BatchPlan plan = plannedBatch.plan();
+        List<Poison> poison = parkPoison(plannedBatch, attempt);
         if (plan.needsCheckpoint(cursorState.cursor().position()) || !poison.isEmpty()) {
-            Advance step = batch.checkpointer()
+            Advance step = plannedBatch
+                    .checkpointer()
                     .checkpoint(poison.stream().map(Poison::blocked).toList());
             cursorState.writeOnly(step);
-            batch.checkpointer().written(step);
+            plannedBatch.checkpointer().written(step);
             cursorReporter.parked(poison);
         }
         int before = cursorState.ahead().size();
         cursorState.ahead().putAll(plan.ahead());
-        return new Progress(!poison.isEmpty(), cursorState.ahead().size() != before);
+        return new StepProgress(!poison.isEmpty(), cursorState.ahead().size() != before);
     }
 
     /** Reports the result of a batch, and decides whether to continue, wait for a retry or pause the partition. */
-    private NextStep scheduleNext(Batch<T> batch, DeliveryAttempt<T> attempt, Progress progress) {
-        boolean stalled = !attempt.hasSucceeded() && !progress.parked() && !progress.settledAhead();
+    private NextStep scheduleNext(PlannedBatch<T> plannedBatch, DeliveryAttempt<T> attempt, StepProgress stepProgress) {
+        boolean stalled = !attempt.hasSucceeded() && !stepProgress.parked() && !stepProgress.settledAhead();
         Outcome refusal = attempt.refusal();
         if (refusal != null && (attempt.pausesPartition() || (stalled && retryTracker.suspectsOutage()))) {
             return pausePartition(refusal);
         }
-        report(refusal == null ? batch.planner().refusal() : refusal, progress.parked());
-        return stalled && batch.plan().settledFromStart() == 0
-                ? retryTracker.nextStep(batch.selection().dueIn(), platform.nanoTime())
+        report(refusal == null ? plannedBatch.planner().refusal() : refusal, stepProgress.parked());
+        return stalled && plannedBatch.plan().settledFromStart() == 0
+                ? retryTracker.nextStep(plannedBatch.selection().dueIn(), platform.nanoTime())
                 : NextStep.NOW;
     }
 
     /** Selects the entities to park, and marks them as parked in the plan. */
-    private List<Poison> parkPoison(Batch<T> batch, DeliveryAttempt<T> deliveryAttempt) {
-        SlabPlan plan = batch.plan();
+    private List<Poison> parkPoison(PlannedBatch<T> plannedBatch, DeliveryAttempt<T> deliveryAttempt) {
+        BatchPlan plan = plannedBatch.plan();
         boolean alone =
-                !deliveryAttempt.hasSucceeded() && slabSelector.isTooQuiet(plan, retryTracker, attachment.isCopy());
-        boolean cramped = !deliveryAttempt.hasSucceeded() && slabSelector.isFull(batch.selection(), cursorState);
-        List<Poison> poison = retryTracker.takePoison(plan, batch.begun(), platform.nanoTime(), alone, cramped);
+                !deliveryAttempt.hasSucceeded() && batchSelector.isTooQuiet(plan, retryTracker, attachment.isCopy());
+        boolean cramped =
+                !deliveryAttempt.hasSucceeded() && batchSelector.isFull(plannedBatch.selection(), cursorState);
+        List<Poison> poison = retryTracker.takePoison(plan, plannedBatch.begun(), platform.nanoTime(), alone, cramped);
         poison.forEach(one -> plan.park(one.record().entityNo()));
         return poison;
     }
@@ -438,13 +441,14 @@ public final class CursorWorker<T> implements Worker, LogCache.Reader {
     }
 
     /** A planned batch. {@code begun} is the monotonic time at which planning started. */
-    private record Batch<T>(Selection selection, SlabPlanner planner, SlabCheckpointer<T> checkpointer, long begun) {
+    private record PlannedBatch<T>(
+            Selection selection, BatchPlanner planner, BatchCheckpointer<T> checkpointer, long begun) {
 
-        SlabPlan plan() {
+        BatchPlan plan() {
             return planner.plan();
         }
     }
 
     /** Whether a step parked an entity, and whether it settled more records ahead of the cursor. */
-    private record Progress(boolean parked, boolean settledAhead) {}
+    private record StepProgress(boolean parked, boolean settledAhead) {}
 }

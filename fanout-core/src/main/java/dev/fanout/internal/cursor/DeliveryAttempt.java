@@ -2,14 +2,14 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.Outcome;
+import dev.fanout.internal.delivery.BatchDelivery;
+import dev.fanout.internal.delivery.BatchDelivery.CallResult;
+import dev.fanout.internal.delivery.BatchPlan;
+import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.delivery.Checkpointer;
-import dev.fanout.internal.delivery.Delivery;
-import dev.fanout.internal.delivery.Delivery.CallResult;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.delivery.RetryTracker;
-import dev.fanout.internal.delivery.SlabPlan;
-import dev.fanout.internal.delivery.SlabPlan.Due;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
@@ -36,9 +36,9 @@ final class DeliveryAttempt<T> {
     /** How long to probe entity by entity while none succeeds. */
     private static final long PROBE_NANOS = Duration.ofSeconds(1).toNanos();
 
-    private final SlabPlan plan;
+    private final BatchPlan plan;
     private final Iterator<List<Due>> chunks;
-    private final Delivery<T> delivery;
+    private final BatchDelivery<T> batchDelivery;
     private final Checkpointer checkpointer;
     private final RetryTracker retryTracker;
     private final BooleanSupplier owned;
@@ -51,16 +51,16 @@ final class DeliveryAttempt<T> {
     private long deliveryNanos;
 
     DeliveryAttempt(
-            SlabPlan plan,
+            BatchPlan plan,
             Iterator<List<Due>> chunks,
-            Delivery<T> delivery,
+            BatchDelivery<T> batchDelivery,
             Checkpointer checkpointer,
             RetryTracker retryTracker,
             BooleanSupplier owned,
             Platform platform) {
         this.plan = plan;
         this.chunks = chunks;
-        this.delivery = delivery;
+        this.batchDelivery = batchDelivery;
         this.checkpointer = checkpointer;
         this.retryTracker = retryTracker;
         this.owned = owned;
@@ -147,7 +147,7 @@ final class DeliveryAttempt<T> {
         List<Due> open = some.stream()
                 .filter(one -> !plan.isSettled(one) && precedesFailure(one))
                 .toList();
-        List<List<Due>> entities = new ArrayList<>(SlabPlan.byEntity(open));
+        List<List<Due>> entities = new ArrayList<>(BatchPlan.byEntity(open));
         if (entities.size() > 1) {
             Collections.rotate(entities, Math.floorMod((int) platform.random(), entities.size()));
         }
@@ -166,7 +166,7 @@ final class DeliveryAttempt<T> {
         deliveredCount += events.size();
         long failureSequence = retryTracker.failureSequence();
         long begun = platform.nanoTime();
-        List<CallResult> groups = delivery.deliver(plan, events, checkpointer);
+        List<CallResult> groups = batchDelivery.deliver(plan, events, checkpointer);
         deliveryNanos += platform.nanoTime() - begun;
         // MUST record successes first: a call concurrent with a failure does not prove that the target was up
         // afterwards.
@@ -185,7 +185,7 @@ final class DeliveryAttempt<T> {
             return;
         }
         refusal = pausesPartition() ? refusal : refused;
-        boolean oneEntity = SlabPlan.isOneEntity(events);
+        boolean oneEntity = BatchPlan.isOneEntity(events);
         if (DeliveryResult.pausesPartition(refused) || (deliveryResult.failedAsWhole() && !oneEntity)) {
             return;
         }

@@ -2,16 +2,16 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.Outcome;
+import dev.fanout.internal.delivery.BatchDelivery;
+import dev.fanout.internal.delivery.BatchDelivery.CallResult;
+import dev.fanout.internal.delivery.BatchPlan;
+import dev.fanout.internal.delivery.BatchPlan.Due;
+import dev.fanout.internal.delivery.BatchSizer;
 import dev.fanout.internal.delivery.Checkpointer;
 import dev.fanout.internal.delivery.CursorState;
-import dev.fanout.internal.delivery.Delivery;
-import dev.fanout.internal.delivery.Delivery.CallResult;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.delivery.FilterRunner;
-import dev.fanout.internal.delivery.SlabPlan;
-import dev.fanout.internal.delivery.SlabPlan.Due;
-import dev.fanout.internal.delivery.SlabSizer;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
@@ -48,8 +48,8 @@ final class ParkedRedelivery<T> {
     private final Parked parked;
     private final ChildRuntime<T> childRuntime;
     private final FilterRunner filterRunner;
-    private final Delivery<T> delivery;
-    private final SlabSizer slabSizer;
+    private final BatchDelivery<T> batchDelivery;
+    private final BatchSizer batchSizer;
     private final Platform platform;
     private final CursorState<T> cursorState;
     private final BiConsumer<Advance, List<LogRecord>> written;
@@ -64,8 +64,8 @@ final class ParkedRedelivery<T> {
             Parked parked,
             ChildRuntime<T> childRuntime,
             FilterRunner filterRunner,
-            Delivery<T> delivery,
-            SlabSizer slabSizer,
+            BatchDelivery<T> batchDelivery,
+            BatchSizer batchSizer,
             Platform platform,
             CursorState<T> cursorState,
             BiConsumer<Advance, List<LogRecord>> written) {
@@ -74,8 +74,8 @@ final class ParkedRedelivery<T> {
         this.parked = parked;
         this.childRuntime = childRuntime;
         this.filterRunner = filterRunner;
-        this.delivery = delivery;
-        this.slabSizer = slabSizer;
+        this.batchDelivery = batchDelivery;
+        this.batchSizer = batchSizer;
         this.platform = platform;
         this.cursorState = cursorState;
         this.written = written;
@@ -87,10 +87,10 @@ final class ParkedRedelivery<T> {
      * @param worked whether there was a request, so that more work may remain
      * @param refusal the projection's failure, if any
      */
-    record Page(boolean worked, Optional<Outcome> refusal) {
+    record PageResult(boolean worked, Optional<Outcome> refusal) {
 
-        private static final Page NONE = new Page(false, Optional.empty());
-        private static final Page DONE = new Page(true, Optional.empty());
+        private static final PageResult NONE = new PageResult(false, Optional.empty());
+        private static final PageResult DONE = new PageResult(true, Optional.empty());
     }
 
     /** Counts the parked records between the cursor and {@code first}, the first position that the log still holds. */
@@ -100,27 +100,27 @@ final class ParkedRedelivery<T> {
     }
 
     /** Processes one page of the oldest request. */
-    Page next() throws Exception {
+    PageResult next() throws Exception {
         List<Request> requests = parked.requests(attachment, partition, 1);
         if (requests.isEmpty()) {
-            return Page.NONE;
+            return PageResult.NONE;
         }
         long begun = platform.nanoTime();
         Request request = requests.get(0);
         long entity = request.entityNo();
-        List<LogRecord> events = parked.events(attachment, entity, slabSizer.records(), slabSizer.bytes());
+        List<LogRecord> events = parked.events(attachment, entity, batchSizer.records(), batchSizer.bytes());
         if (events.isEmpty()) {
             write(freeing(new Freed(entity, Long.MAX_VALUE, true)), Counts.NONE, Map.of(), List.of());
-            return Page.DONE;
+            return PageResult.DONE;
         }
         boolean isDiscarded =
                 request.wish() == Wish.DISCARD && events.get(0).event().version() <= request.upTo();
-        Page page = isDiscarded ? discard(request, events) : deliver(request, events);
-        slabSizer.took(events.size(), platform.nanoTime() - begun);
-        return page;
+        PageResult pageResult = isDiscarded ? discard(request, events) : deliver(request, events);
+        batchSizer.took(events.size(), platform.nanoTime() - begun);
+        return pageResult;
     }
 
-    private Page discard(Request request, List<LogRecord> events) {
+    private PageResult discard(Request request, List<LogRecord> events) {
         List<LogRecord> meant = events.stream()
                 .filter(event -> event.event().version() <= request.upTo())
                 .toList();
@@ -131,14 +131,14 @@ final class ParkedRedelivery<T> {
         meant.stream()
                 .filter(event -> !isPassed(event))
                 .forEach(event -> cursorState.settleAhead(event.position(), Disposition.DISCARDED));
-        return Page.DONE;
+        return PageResult.DONE;
     }
 
-    private Page deliver(Request request, List<LogRecord> events) throws Exception {
+    private PageResult deliver(Request request, List<LogRecord> events) throws Exception {
         long entity = request.entityNo();
         Gate gate = new Gate(cursorState.gate(entity).version(), false);
         FilteredPage filteredPage = filter(events);
-        SlabPlan plan = new SlabPlan(
+        BatchPlan plan = new BatchPlan(
                 filteredPage.events(), filteredPage.filtered(), Map.of(entity, gate), record -> false, false);
         PageCheckpointer checkpointer = new PageCheckpointer(request, events, plan);
         Outcome refusal = filteredPage.failure();
@@ -147,17 +147,17 @@ final class ParkedRedelivery<T> {
             refusal = refused == null ? refusal : refused;
         }
         checkpointer.finish(refusal);
-        return new Page(true, Optional.ofNullable(refusal));
+        return new PageResult(true, Optional.ofNullable(refusal));
     }
 
     /**
      * Delivers events, and redelivers those that were rolled back with a failed one, so that the failure is attributed
      * to the right event.
      */
-    private @Nullable Outcome deliverEvents(SlabPlan plan, List<Due> events, PageCheckpointer checkpointer)
+    private @Nullable Outcome deliverEvents(BatchPlan plan, List<Due> events, PageCheckpointer checkpointer)
             throws Exception {
         Outcome refusal = null;
-        for (CallResult group : delivery.deliver(plan, events, checkpointer)) {
+        for (CallResult group : batchDelivery.deliver(plan, events, checkpointer)) {
             Outcome refused = group.deliveryResult().refusal();
             int good = group.deliveryResult().acknowledged();
             if (refused != null && good > 0 && !plan.isSettled(group.events().get(0))) {
@@ -214,10 +214,10 @@ final class ParkedRedelivery<T> {
         private final Request request;
         private final long entity;
         private final List<LogRecord> events;
-        private final SlabPlan plan;
+        private final BatchPlan plan;
         private int freed;
 
-        PageCheckpointer(Request request, List<LogRecord> events, SlabPlan plan) {
+        PageCheckpointer(Request request, List<LogRecord> events, BatchPlan plan) {
             this.request = request;
             this.entity = request.entityNo();
             this.events = events;

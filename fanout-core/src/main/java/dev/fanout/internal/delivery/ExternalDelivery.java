@@ -4,8 +4,8 @@ package dev.fanout.internal.delivery;
 import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import dev.fanout.internal.delivery.Delivery.CallResult;
-import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.BatchDelivery.CallResult;
+import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.spi.Platform;
 import java.util.ArrayList;
@@ -34,10 +34,10 @@ public record ExternalDelivery<T>(
         ProjectionInvoker projectionInvoker,
         BooleanSupplier owned,
         Platform platform)
-        implements Delivery<T> {
+        implements BatchDelivery<T> {
 
     @Override
-    public List<CallResult> deliver(SlabPlan plan, List<Due> events, Checkpointer checkpointer) {
+    public List<CallResult> deliver(BatchPlan plan, List<Due> events, Checkpointer checkpointer) {
         List<CallResult> results = concurrency == 1 ? deliverBatch(events) : byEntity(events);
         results.forEach(
                 group -> plan.settle(group.events(), group.deliveryResult().outcomes()));
@@ -47,7 +47,7 @@ public record ExternalDelivery<T>(
     private List<CallResult> deliverBatch(List<Due> events) {
         long begun = platform.nanoTime();
         CallResult all = call(events);
-        return all.deliveryResult().failedAsWhole() && events.size() > 1 && SlabPlan.isOneEntity(events)
+        return all.deliveryResult().failedAsWhole() && events.size() > 1 && BatchPlan.isOneEntity(events)
                 ? deliverSingly(events, Deadline.forSplitRetry(begun, platform.nanoTime()))
                 : List.of(all);
     }
@@ -69,7 +69,7 @@ public record ExternalDelivery<T>(
         Queue<CallResult> results = new ConcurrentLinkedQueue<>();
         AtomicBoolean stopped = new AtomicBoolean();
         List<Runnable> calls = new ArrayList<>();
-        for (List<Due> entity : longestFirst(SlabPlan.byEntity(events))) {
+        for (List<Due> entity : longestFirst(BatchPlan.byEntity(events))) {
             calls.add(() -> {
                 if (!stopped.get() && owned.getAsBoolean()) {
                     List<CallResult> groups = deliverBatch(entity);
@@ -93,7 +93,7 @@ public record ExternalDelivery<T>(
     }
 
     private CallResult call(List<Due> events) {
-        return new CallResult(events, projectionInvoker.call(Delivery.eventsOf(events), projection::apply));
+        return new CallResult(events, projectionInvoker.call(BatchDelivery.eventsOf(events), projection::apply));
     }
 
     /** Sorts entities by event count, descending, so that no long call runs alone at the end. */

@@ -32,7 +32,7 @@ public final class ProjectionInvoker {
 
     /** The {@code apply} method of a projection. */
     @FunctionalInterface
-    interface Call {
+    interface ProjectionCall {
 
         /**
          * Applies one or more events.
@@ -44,7 +44,7 @@ public final class ProjectionInvoker {
     }
 
     /** Calls the projection on the current thread. */
-    DeliveryResult call(List<Event> events, Call projection) {
+    DeliveryResult call(List<Event> events, ProjectionCall projection) {
         return call(events, projection, () -> CallWatchdog.FOREVER);
     }
 
@@ -53,7 +53,7 @@ public final class ProjectionInvoker {
      *
      * @param idleTimeLeft supplies how much longer the call's transaction may stay idle; invoked from other threads
      */
-    DeliveryResult call(List<Event> events, Call projection, Supplier<Duration> idleTimeLeft) {
+    DeliveryResult call(List<Event> events, ProjectionCall projection, Supplier<Duration> idleTimeLeft) {
         try (CallWatchdog callWatchdog = new CallWatchdog(platform, timeout, idleTimeLeft, hangListener)) {
             callWatchdog.begin();
             try {

@@ -138,7 +138,8 @@ public final class RetryTracker {
      * @param noOtherTraffic whether there was nothing else to deliver, so that nothing else could succeed
      * @param lookaheadFull whether nothing else can be delivered until one of them is parked
      */
-    public List<Poison> takePoison(SlabPlan plan, long since, long now, boolean noOtherTraffic, boolean lookaheadFull) {
+    public List<Poison> takePoison(
+            BatchPlan plan, long since, long now, boolean noOtherTraffic, boolean lookaheadFull) {
         List<Poison> poison = new ArrayList<>();
         failing.values().removeIf(state -> {
             if (state.lastFailedAt - since < 0 || !isPoison(state, now, noOtherTraffic, lookaheadFull)) {

@@ -3,7 +3,7 @@ package dev.fanout.internal.delivery;
 
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Cursors.Advance;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the transaction handle of the store
  */
-public final class TransactionalDelivery<T> implements Delivery<T> {
+public final class TransactionalDelivery<T> implements BatchDelivery<T> {
 
     private final String child;
     private final TransactionalProjection<T> projection;
@@ -49,7 +49,7 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
     }
 
     @Override
-    public List<CallResult> deliver(SlabPlan plan, List<Due> events, Checkpointer checkpointer) throws Exception {
+    public List<CallResult> deliver(BatchPlan plan, List<Due> events, Checkpointer checkpointer) throws Exception {
         long begun = platform.nanoTime();
         Attempt attempt = new Attempt(plan, events, checkpointer);
         RuntimeException lateFailure = attempt.run();
@@ -57,7 +57,7 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
             verifyCheckpointWritable(checkpointer, lateFailure);
         }
         boolean isUnattributed = lateFailure != null || attempt.failedAsWhole();
-        if (isUnattributed && SlabPlan.isOneEntity(events) && events.size() > 1) {
+        if (isUnattributed && BatchPlan.isOneEntity(events) && events.size() > 1) {
             return deliverSingly(plan, events, checkpointer, Deadline.forSplitRetry(begun, platform.nanoTime()));
         }
         return lateFailure == null
@@ -66,7 +66,7 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
     }
 
     /** Delivers events singly, to find the one that fails. */
-    private List<CallResult> deliverSingly(SlabPlan plan, List<Due> events, Checkpointer checkpointer, Deadline time)
+    private List<CallResult> deliverSingly(BatchPlan plan, List<Due> events, Checkpointer checkpointer, Deadline time)
             throws Exception {
         List<CallResult> results = new ArrayList<>();
         for (Due event : events) {
@@ -94,14 +94,14 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
 
     /** One transaction. */
     private final class Attempt {
-        private final SlabPlan plan;
+        private final BatchPlan plan;
         private final List<Due> events;
         private final Checkpointer checkpointer;
         private final List<CallResult> results = new ArrayList<>();
         private @Nullable Advance step;
         private boolean committed;
 
-        Attempt(SlabPlan plan, List<Due> events, Checkpointer checkpointer) {
+        Attempt(BatchPlan plan, List<Due> events, Checkpointer checkpointer) {
             this.plan = plan;
             this.events = events;
             this.checkpointer = checkpointer;
@@ -138,7 +138,7 @@ public final class TransactionalDelivery<T> implements Delivery<T> {
 
         private @Nullable Advance apply(T tx) {
             DeliveryResult deliveryResult = projectionInvoker.call(
-                    Delivery.eventsOf(events), some -> projection.apply(some, tx), () -> cursors.patience(tx));
+                    BatchDelivery.eventsOf(events), some -> projection.apply(some, tx), () -> cursors.patience(tx));
             plan.settle(events, deliveryResult.outcomes());
             results.add(new CallResult(events, deliveryResult));
             if (deliveryResult.refusal() == null) {

@@ -37,10 +37,10 @@ final class ChildRuntimes<T> {
     private final Runnable unknownFilterHandler;
     private final Map<String, CachedRuntime<T>> runtimes = new ConcurrentHashMap<>();
 
-    private record CachedRuntime<T>(Resource.Partition<T> child, ChildRuntime<T> childRuntime) {
+    private record CachedRuntime<T>(Resource.PartitionResource<T> child, ChildRuntime<T> childRuntime) {
 
         /** Ignores the partition, because all partitions share the runtime. */
-        boolean matches(Resource.Partition<T> other) {
+        boolean matches(Resource.PartitionResource<T> other) {
             return child.spec() == other.spec()
                     && child.attachment().equals(other.attachment())
                     && child.incarnation() == other.incarnation();
@@ -69,7 +69,7 @@ final class ChildRuntimes<T> {
         this.unknownFilterHandler = unknownFilterHandler;
     }
 
-    ChildRuntime<T> of(Resource.Partition<T> child) {
+    ChildRuntime<T> of(Resource.PartitionResource<T> child) {
         return runtimes.compute(
                         child.attachment().child(),
                         (name, known) -> known != null && known.matches(child)
@@ -83,7 +83,7 @@ final class ChildRuntimes<T> {
         runtimes.clear();
     }
 
-    private ChildRuntime<T> create(Resource.Partition<T> child) {
+    private ChildRuntime<T> create(Resource.PartitionResource<T> child) {
         ChildSpec<T> spec = child.spec();
         QueueContext queueContext = spec.kind() == ChildSpec.Kind.QUEUE ? queueContext(child.attachment()) : null;
         ChildSpec<T> generationSpec =
@@ -99,8 +99,8 @@ final class ChildRuntimes<T> {
                 streamForwarding(spec),
                 queueContext,
                 child.incarnation(),
-                InterceptedCalls.child(engineConfig.interceptors(), generationSpec, false),
-                InterceptedCalls.child(engineConfig.interceptors(), generationSpec, true));
+                DeliveryInterceptorChain.child(engineConfig.appendInterceptorChain(), generationSpec, false),
+                DeliveryInterceptorChain.child(engineConfig.appendInterceptorChain(), generationSpec, true));
     }
 
     /** Forwarded events reach the outbox with the checkpoint, so the local relay is woken without a notification. */

@@ -11,17 +11,17 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.Routes;
 import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.consumer.Consumers;
+import dev.fanout.internal.lag.ConsumerOutagePublisher;
 import dev.fanout.internal.lag.LagMonitor;
-import dev.fanout.internal.lag.StarvationPublisher;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.OutageTracker;
 import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.internal.topology.ChildRegistry;
-import dev.fanout.internal.topology.Declarations;
+import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout;
@@ -62,7 +62,7 @@ public final class Engine<T> {
     private final NodeCapabilities nodeCapabilities;
     private final Declaration declaration;
     private final Platform platform;
-    private final OutageTracker outageTracker;
+    private final DatabaseOutageTracker databaseOutageTracker;
     private final NotificationRouter notificationRouter;
     private final LayoutCache<T> layoutCache;
     private final LagMonitor lagMonitor;
@@ -90,9 +90,9 @@ public final class Engine<T> {
         this.layoutCache = new LayoutCache<>(store, engineConfig);
         this.platform = store.platform();
         this.notificationRouter = new NotificationRouter(store);
-        this.declaration = Declarations.declaration(engineConfig, platform);
+        this.declaration = DeclarationMapper.declaration(engineConfig, platform);
         FanoutListener listener = engineConfig.listener();
-        StarvationPublisher starvationPublisher = new StarvationPublisher(store);
+        ConsumerOutagePublisher consumerOutagePublisher = new ConsumerOutagePublisher(store);
         this.lagMonitor = new LagMonitor(
                 store.distances(),
                 childRegistry::declares,
@@ -102,10 +102,10 @@ public final class Engine<T> {
                 platform,
                 listener,
                 engineConfig.warnings(),
-                starvationPublisher);
+                consumerOutagePublisher);
         Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
-        this.outageTracker = new OutageTracker(platform, backoff, listener);
-        this.opening = new WorkerRunner(platform, new OpenWorker(), outageTracker);
+        this.databaseOutageTracker = new DatabaseOutageTracker(platform, backoff, listener);
+        this.opening = new WorkerRunner(platform, new OpenWorker(), databaseOutageTracker);
         this.consumers = new Consumers(
                 store,
                 engineConfig.settings(),
@@ -113,8 +113,8 @@ public final class Engine<T> {
                 engineConfig.lagLimits().late(),
                 engineConfig.warnings(),
                 childRegistry::declaresQueue,
-                starvationPublisher,
-                outageTracker);
+                consumerOutagePublisher,
+                databaseOutageTracker);
         notificationRouter.waiterRegistry().onApplied(consumers::enqueued);
         openOrKeepTrying();
     }
@@ -140,7 +140,7 @@ public final class Engine<T> {
             return true;
         });
         if (!platform.await(attempt, maxWait.toNanos())) {
-            outageTracker.warnSlowStore();
+            databaseOutageTracker.warnSlowStore();
             CompletableFuture<Boolean> unused = attempt.whenComplete((done, failure) -> opening.signal());
             return;
         }
@@ -153,7 +153,7 @@ public final class Engine<T> {
 
     private void handleFailure(CompletionException failed) {
         if (failed.getCause() instanceof StoreUnavailableException down) {
-            opening.signalAfter(outageTracker.failed("open", outageTracker.endedOutages(), down));
+            opening.signalAfter(databaseOutageTracker.failed("open", databaseOutageTracker.endedOutages(), down));
         } else {
             throw failed.getCause() instanceof RuntimeException failure ? failure : failed;
         }
@@ -244,7 +244,7 @@ public final class Engine<T> {
                     childRegistry,
                     nodeCapabilities,
                     layout,
-                    outageTracker,
+                    databaseOutageTracker,
                     notificationRouter.waiterRegistry(),
                     lagMonitor,
                     this::afterRestore);

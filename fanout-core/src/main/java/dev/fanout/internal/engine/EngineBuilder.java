@@ -11,7 +11,7 @@ import dev.fanout.Payload;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
-import dev.fanout.internal.append.Interceptors;
+import dev.fanout.internal.append.AppendInterceptorChain;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.GuardedListener;
@@ -142,7 +142,7 @@ public final class EngineBuilder<T> {
                 GuardedListener.of(listener, addedListeners),
                 name,
                 warnings,
-                new Interceptors(interceptors, warnings));
+                new AppendInterceptorChain(interceptors, warnings));
         children.values().forEach(engineConfig::childFilter);
         return new Engine<>(store, engineConfig);
     }

@@ -57,7 +57,7 @@ final class Housekeeping<T> {
     }
 
     void ended(Lease lease) {
-        if (lease.resource().equals(Resource.Retention.NAME)) {
+        if (lease.resource().equals(Resource.RetentionResource.NAME)) {
             ownsRetention = false;
         }
     }

@@ -5,7 +5,7 @@ import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.cursor.CursorWorker;
-import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.rebuild.RebuildWorkerFactory;
 import dev.fanout.internal.runtime.WorkerRunner;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class LocalCursors<T> {
 
     private final NodeContext<T> node;
-    private final CursorStores<T> cursorStores;
+    private final CursorStoreAccess<T> cursorStoreAccess;
     private final ChildRuntimes<T> childRuntimes;
     private final RebuildWorkerFactory<T> rebuilds;
     private final Map<String, CursorWorker<T>> cursors = new ConcurrentHashMap<>();
@@ -34,20 +34,20 @@ final class LocalCursors<T> {
             RebuildWorkerFactory<T> rebuilds,
             CursorContext context) {
         this.node = node;
-        this.cursorStores = CursorStores.of(node.store());
+        this.cursorStoreAccess = CursorStoreAccess.of(node.store());
         this.childRuntimes = childRuntimes;
         this.rebuilds = rebuilds;
         this.context = context;
     }
 
-    WorkerRunner begin(Lease lease, Resource.Partition<T> child) {
+    WorkerRunner begin(Lease lease, Resource.PartitionResource<T> child) {
         ChildRuntime<T> childRuntime = childRuntimes.of(child);
         RunnerReference runnerReference = new RunnerReference();
         CursorWorker<T> worker = new CursorWorker<>(
                 lease,
                 child.attachment(),
                 child.partition(),
-                cursorStores,
+                cursorStoreAccess,
                 childRuntime,
                 context,
                 runnerReference::signal);
@@ -86,7 +86,7 @@ final class LocalCursors<T> {
     }
 
     boolean runs(String child, int partition) {
-        return cursors.containsKey(Resource.Partition.name(child, partition));
+        return cursors.containsKey(Resource.PartitionResource.name(child, partition));
     }
 
     LogCache logCache() {

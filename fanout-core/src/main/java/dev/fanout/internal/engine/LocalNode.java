@@ -17,7 +17,7 @@ import dev.fanout.internal.lag.LagMonitor;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.rebuild.RebuildWorkerFactory;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.runtime.OutageTracker;
+import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.internal.topology.ChildRegistry;
@@ -68,7 +68,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             ChildRegistry<T> childRegistry,
             NodeCapabilities nodeCapabilities,
             Layout layout,
-            OutageTracker outageTracker,
+            DatabaseOutageTracker databaseOutageTracker,
             WaiterRegistry waiterRegistry,
             LagMonitor lagMonitor,
             Runnable onRestore) {
@@ -81,8 +81,15 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.membership =
                 new Membership(store.leases(), settings, platform, engineConfig.nodeName(), nodeCapabilities::names);
         this.reconciler = new Reconciler(
-                store.leases(), membership, this, settings, platform, listener, outageTracker, this::reconcileSoon);
-        this.context = new NodeContext<>(store, engineConfig, reconciler, outageTracker, this::layout);
+                store.leases(),
+                membership,
+                this,
+                settings,
+                platform,
+                listener,
+                databaseOutageTracker,
+                this::reconcileSoon);
+        this.context = new NodeContext<>(store, engineConfig, reconciler, databaseOutageTracker, this::layout);
         this.heartbeat = context.runner(membership);
         this.reconciling = context.runner(reconciler);
         this.monitoring = context.runner(lagMonitor);
@@ -271,14 +278,14 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     @Override
     public WorkerRunner begin(Lease lease) {
         Resource<T> resource = leaseResources.named(lease.resource());
-        if (resource instanceof Resource.Lane<T> lane) {
+        if (resource instanceof Resource.LaneResource<T> lane) {
             return relays.begin(lease, lane.no(), cursors.logCache());
         }
-        if (resource instanceof Resource.Partition<T> partition) {
+        if (resource instanceof Resource.PartitionResource<T> partition) {
             return cursors.begin(lease, partition);
         }
-        if (resource instanceof Resource.Rebuild<T> rebuild) {
-            return context.runner(rebuilds.coordinator(lease, rebuild, reconciler, layout()));
+        if (resource instanceof Resource.RebuildResource<T> rebuildResource) {
+            return context.runner(rebuilds.coordinator(lease, rebuildResource, reconciler, layout()));
         }
         return housekeeping.beginRetention(lease);
     }

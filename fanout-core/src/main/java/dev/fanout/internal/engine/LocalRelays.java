@@ -72,7 +72,7 @@ final class LocalRelays {
 
     /** Wakes the relay of a lane after a commit. */
     void notified(int lane, WakeSource source) {
-        Relay relay = relays.get(Resource.Lane.name(lane));
+        Relay relay = relays.get(Resource.LaneResource.name(lane));
         if (relay != null) {
             relay.notified(source);
         }

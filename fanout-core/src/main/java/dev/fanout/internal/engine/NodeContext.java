@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.LeaseGuard;
-import dev.fanout.internal.runtime.OutageTracker;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.internal.topology.EngineConfig;
@@ -19,11 +19,11 @@ record NodeContext<T>(
         Store<T> store,
         EngineConfig<T> config,
         LeaseGuard leaseGuard,
-        OutageTracker outageTracker,
+        DatabaseOutageTracker databaseOutageTracker,
         Supplier<Layout> layout) {
 
     /** Returns a runner for a worker, without starting it. */
     WorkerRunner runner(Worker worker) {
-        return new WorkerRunner(store.platform(), worker, outageTracker);
+        return new WorkerRunner(store.platform(), worker, databaseOutageTracker);
     }
 }

@@ -2,7 +2,7 @@
 package dev.fanout.internal.engine;
 
 import dev.fanout.internal.await.ProbeLimiter;
-import dev.fanout.internal.await.RemoteWaits;
+import dev.fanout.internal.await.RemoteWaitCoordinator;
 import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
@@ -22,7 +22,7 @@ public final class NotificationRouter implements Wakes.Hearer {
 
     private final Wakes wakes;
     private final WaiterRegistry waiterRegistry = new WaiterRegistry();
-    private final RemoteWaits remoteWaits;
+    private final RemoteWaitCoordinator remoteWaitCoordinator;
     private final Platform platform;
     private final Map<String, ProbeLimiter> probeLimiters = new ConcurrentHashMap<>();
     private volatile @Nullable LocalNode<?> node;
@@ -33,7 +33,7 @@ public final class NotificationRouter implements Wakes.Hearer {
     NotificationRouter(Store<?> store) {
         this.wakes = store.wakes();
         this.platform = store.platform();
-        this.remoteWaits = new RemoteWaits(waiterRegistry, wakes, platform);
+        this.remoteWaitCoordinator = new RemoteWaitCoordinator(waiterRegistry, wakes, platform);
     }
 
     public WaiterRegistry waiterRegistry() {
@@ -48,8 +48,8 @@ public final class NotificationRouter implements Wakes.Hearer {
         return probeLimiters.computeIfAbsent(child, any -> new ProbeLimiter(platform));
     }
 
-    public RemoteWaits remoteWaits() {
-        return remoteWaits;
+    public RemoteWaitCoordinator remoteWaitCoordinator() {
+        return remoteWaitCoordinator;
     }
 
     /** Starts listening if necessary, and returns whether the LISTEN connection is up. */
@@ -136,7 +136,7 @@ public final class NotificationRouter implements Wakes.Hearer {
     @Override
     public void called(Awaited awaited) {
         if (runs(awaited.child(), awaited.partition())) {
-            remoteWaits.watch(awaited);
+            remoteWaitCoordinator.watch(awaited);
         }
     }
 

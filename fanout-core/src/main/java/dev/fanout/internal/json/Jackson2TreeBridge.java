@@ -32,41 +32,41 @@ final class Jackson2TreeBridge extends SimpleModule {
             @Override
             public @Nullable JsonSerializer<?> findSerializer(
                     SerializationConfig config, JavaType type, BeanDescription bean) {
-                return isForeign(type) ? new TreeSerializer() : null;
+                return isForeign(type) ? new Jackson2TreeSerializer() : null;
             }
         });
         context.addDeserializers(new Deserializers.Base() {
             @Override
             public @Nullable JsonDeserializer<?> findBeanDeserializer(
                     JavaType type, DeserializationConfig config, BeanDescription bean) {
-                return isForeign(type) ? new TreeDeserializer(type.getRawClass()) : null;
+                return isForeign(type) ? new Jackson2TreeDeserializer(type.getRawClass()) : null;
             }
         });
     }
 
     private static boolean isForeign(JavaType type) {
-        return Codecs.isSubclass(type.getRawClass(), ForeignTrees.JACKSON3_NODE);
+        return Codecs.isSubclass(type.getRawClass(), JacksonTreeConverter.JACKSON3_NODE);
     }
 
-    private static final class TreeSerializer extends JsonSerializer<Object> {
+    private static final class Jackson2TreeSerializer extends JsonSerializer<Object> {
 
         @Override
         public void serialize(Object node, JsonGenerator generator, SerializerProvider provider) throws IOException {
-            generator.writeRawValue(ForeignTrees.write(node));
+            generator.writeRawValue(JacksonTreeConverter.write(node));
         }
     }
 
-    private static final class TreeDeserializer extends JsonDeserializer<Object> {
+    private static final class Jackson2TreeDeserializer extends JsonDeserializer<Object> {
 
         private final Class<?> type;
 
-        TreeDeserializer(Class<?> type) {
+        Jackson2TreeDeserializer(Class<?> type) {
             this.type = type;
         }
 
         @Override
         public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
-            return ForeignTrees.read(context.readTree(parser).toString(), type);
+            return JacksonTreeConverter.read(context.readTree(parser).toString(), type);
         }
     }
 }

@@ -32,14 +32,14 @@ final class Jackson3TreeBridge extends SimpleModule {
             @Override
             public @Nullable ValueSerializer<?> findSerializer(
                     SerializationConfig config, JavaType type, BeanDescription.Supplier bean, JsonFormat.Value format) {
-                return isForeign(type.getRawClass()) ? new TreeSerializer() : null;
+                return isForeign(type.getRawClass()) ? new Jackson3TreeSerializer() : null;
             }
         });
         context.addDeserializers(new Deserializers.Base() {
             @Override
             public @Nullable ValueDeserializer<?> findBeanDeserializer(
                     JavaType type, DeserializationConfig config, BeanDescription.Supplier bean) {
-                return isForeign(type.getRawClass()) ? new TreeDeserializer(type.getRawClass()) : null;
+                return isForeign(type.getRawClass()) ? new Jackson3TreeDeserializer(type.getRawClass()) : null;
             }
 
             @Override
@@ -50,28 +50,28 @@ final class Jackson3TreeBridge extends SimpleModule {
     }
 
     private static boolean isForeign(Class<?> type) {
-        return Codecs.isSubclass(type, ForeignTrees.JACKSON2_NODE);
+        return Codecs.isSubclass(type, JacksonTreeConverter.JACKSON2_NODE);
     }
 
-    private static final class TreeSerializer extends ValueSerializer<Object> {
+    private static final class Jackson3TreeSerializer extends ValueSerializer<Object> {
 
         @Override
         public void serialize(Object node, JsonGenerator generator, SerializationContext context) {
-            generator.writeRawValue(ForeignTrees.write(node));
+            generator.writeRawValue(JacksonTreeConverter.write(node));
         }
     }
 
-    private static final class TreeDeserializer extends ValueDeserializer<Object> {
+    private static final class Jackson3TreeDeserializer extends ValueDeserializer<Object> {
 
         private final Class<?> type;
 
-        TreeDeserializer(Class<?> type) {
+        Jackson3TreeDeserializer(Class<?> type) {
             this.type = type;
         }
 
         @Override
         public Object deserialize(JsonParser parser, DeserializationContext context) {
-            return ForeignTrees.read(context.readTree(parser).toString(), type);
+            return JacksonTreeConverter.read(context.readTree(parser).toString(), type);
         }
     }
 }

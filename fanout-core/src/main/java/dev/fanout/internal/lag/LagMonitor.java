@@ -62,8 +62,8 @@ public final class LagMonitor implements Worker {
     private final Duration interval;
     private final long relayTimeout;
     private final RecentFailures recentFailures;
-    private final ChildHostMonitor hosts;
-    private final StarvationPublisher starvationPublisher;
+    private final UnownedChildFinder hosts;
+    private final ConsumerOutagePublisher consumerOutagePublisher;
     private final Duration leaseLength;
     private final Map<String, LagTrend> trends = new HashMap<>();
     private final Map<Integer, Long> lastRelayPolls = new HashMap<>();
@@ -89,11 +89,11 @@ public final class LagMonitor implements Worker {
             Platform platform,
             FanoutListener listener,
             WarningThrottle warnings,
-            StarvationPublisher starvationPublisher) {
-        this.starvationPublisher = starvationPublisher;
+            ConsumerOutagePublisher consumerOutagePublisher) {
+        this.consumerOutagePublisher = consumerOutagePublisher;
         this.recentFailures = new RecentFailures(warnings);
         this.leaseLength = settings.leaseLength();
-        this.hosts = new ChildHostMonitor(leaseLength);
+        this.hosts = new UnownedChildFinder(leaseLength);
         this.distances = distances;
         this.known = known;
         this.listenOutageDetector = new ListenOutageDetector(listenLost, limits.late());
@@ -147,7 +147,7 @@ public final class LagMonitor implements Worker {
             recentFailures.stored(pending);
         }
         Status status = read();
-        starvationPublisher.clearExpired(platform.nanoTime());
+        consumerOutagePublisher.clearExpired(platform.nanoTime());
         Map<String, Lag> lags = lags(status.lanes(), status.children());
         reportRemoved(lags.keySet());
         Map<String, Lag> stuck = new TreeMap<>();
@@ -205,7 +205,7 @@ public final class LagMonitor implements Worker {
         // Read the clock under the lock: concurrent readings can complete in either order.
         long now = platform.nanoTime();
         Set<String> stuck = new HashSet<>(hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now));
-        stuck.addAll(starvationPublisher.starved(reading.places(), now));
+        stuck.addAll(consumerOutagePublisher.starved(reading.places(), now));
         Status status = new Status(
                 reading.lanes().stream().map(lane -> classify(lane, now)).toList(),
                 reading.places().stream()
@@ -233,7 +233,7 @@ public final class LagMonitor implements Worker {
     }
 
     private Status.Lane classify(Lane lane, long now) {
-        State state = lagTrend(Resource.Lane.name(lane.lane())).classify(now, lane.waiting(), lane.age());
+        State state = lagTrend(Resource.LaneResource.name(lane.lane())).classify(now, lane.waiting(), lane.age());
         return new Status.Lane(
                 lane.lane(),
                 new Lag(lane.waiting(), lane.age(), isAlive(lane, now) ? state : State.STUCK),
@@ -277,7 +277,7 @@ public final class LagMonitor implements Worker {
     private Lag lag(Place place, long now) {
         Duration age = age(place, now);
         long level = place.due() - place.ofHistory().examined();
-        State state = lagTrend(Resource.Partition.name(place.child(), place.partition()))
+        State state = lagTrend(Resource.PartitionResource.name(place.child(), place.partition()))
                 .classify(now, level, age);
         return new Lag(place.due() + place.ofHistory().unfilled(), age, state);
     }
@@ -287,7 +287,7 @@ public final class LagMonitor implements Worker {
      * the age is at least the time for which the cursor has been seen at its position.
      */
     private Duration age(Place place, long now) {
-        String resource = Resource.Partition.name(place.child(), place.partition());
+        String resource = Resource.PartitionResource.name(place.child(), place.partition());
         long position = place.cursor().position();
         Stall known = stalls.get(resource);
         if (place.due() == 0) {
@@ -306,10 +306,11 @@ public final class LagMonitor implements Worker {
 
     private static Map<String, Lag> lags(List<Status.Lane> lanes, List<Status.Child> children) {
         return Stream.concat(
-                        lanes.stream().map(lane -> Map.entry(Resource.Lane.name(lane.lane()), lane.lag())),
+                        lanes.stream().map(lane -> Map.entry(Resource.LaneResource.name(lane.lane()), lane.lag())),
                         children.stream()
                                 .map(child -> Map.entry(
-                                        Resource.Partition.name(child.child(), child.partition()), child.lag())))
+                                        Resource.PartitionResource.name(child.child(), child.partition()),
+                                        child.lag())))
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 }

@@ -34,13 +34,13 @@ public final class EventCache {
     private long cachedGeneration;
 
     /** The tenant sequence of an event depends on the stream, so queues do not share entries. */
-    private record Entry(String queue, Key key) {}
+    private record Entry(String queue, EventKey eventKey) {}
 
     /** Identifies an event by entity and version. */
-    public record Key(long entityNo, long version) {
+    public record EventKey(long entityNo, long version) {
 
-        public static Key of(Claim claim) {
-            return new Key(claim.entityNo(), claim.version());
+        public static EventKey of(Claim claim) {
+            return new EventKey(claim.entityNo(), claim.version());
         }
     }
 
@@ -55,7 +55,7 @@ public final class EventCache {
      * @param unreadable the events that exist but could not be read
      * @param others whether the store returned any event
      */
-    public record Found(Map<Key, Event> events, Set<Key> unreadable, boolean others) {}
+    public record Found(Map<EventKey, Event> events, Set<EventKey> unreadable, boolean others) {}
 
     /** Drops all cached events, including those that are being read. */
     public synchronized void invalidate() {
@@ -77,19 +77,19 @@ public final class EventCache {
     /** Returns the events of items that were just claimed or listed. */
     public Found of(String queue, List<Claim> items) {
         long generation;
-        Set<Key> unreadable = new HashSet<>();
+        Set<EventKey> unreadable = new HashSet<>();
         boolean others = false;
-        Map<Key, Event> events = new HashMap<>();
-        Map<Key, Claim> missing = new LinkedHashMap<>();
+        Map<EventKey, Event> events = new HashMap<>();
+        Map<EventKey, Claim> missing = new LinkedHashMap<>();
         synchronized (this) {
             generation = generation();
             for (Claim item : items) {
-                Key key = Key.of(item);
-                LogRecord known = cache.get(new Entry(queue, key));
+                EventKey eventKey = EventKey.of(item);
+                LogRecord known = cache.get(new Entry(queue, eventKey));
                 if (known == null) {
-                    missing.put(key, item);
+                    missing.put(eventKey, item);
                 } else {
-                    events.put(key, known.event());
+                    events.put(eventKey, known.event());
                 }
             }
         }
@@ -102,12 +102,12 @@ public final class EventCache {
     }
 
     /** Reads events, halving the request whenever it is too large. */
-    private List<LogRecord> read(List<Claim> items, Set<Key> unreadable) {
+    private List<LogRecord> read(List<Claim> items, Set<EventKey> unreadable) {
         try {
             return claims.events(items);
         } catch (UnreadableException tooLarge) {
             if (items.size() == 1) {
-                unreadable.add(Key.of(items.get(0)));
+                unreadable.add(EventKey.of(items.get(0)));
                 return List.of();
             }
             int half = items.size() / 2;
@@ -117,11 +117,11 @@ public final class EventCache {
         }
     }
 
-    private synchronized Key put(String queue, LogRecord record, long readIn) {
-        Key key = new Key(record.entityNo(), record.event().version());
+    private synchronized EventKey put(String queue, LogRecord record, long readIn) {
+        EventKey eventKey = new EventKey(record.entityNo(), record.event().version());
         if (readIn == generation()
                 && weight(record) <= MAX_BYTES / 4
-                && cache.put(new Entry(queue, key), record) == null) {
+                && cache.put(new Entry(queue, eventKey), record) == null) {
             bytes += weight(record);
         }
         Iterator<LogRecord> eldest = cache.values().iterator();
@@ -129,7 +129,7 @@ public final class EventCache {
             bytes -= weight(eldest.next());
             eldest.remove();
         }
-        return key;
+        return eventKey;
     }
 
     private static long weight(LogRecord record) {

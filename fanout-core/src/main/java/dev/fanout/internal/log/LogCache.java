@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 public final class LogCache {
 
     /** A local cursor that reads through the cache. */
-    public interface Reader {
+    public interface CacheReader {
 
         StreamPartition partition();
 
@@ -57,7 +57,7 @@ public final class LogCache {
         }
     }
 
-    private static final class Partition {
+    private static final class CachedPartition {
         private final TreeMap<Long, CachedBatch> slabs = new TreeMap<>();
         private long growths;
         private long tail = -1;
@@ -68,10 +68,10 @@ public final class LogCache {
 
     private final int slabRecords;
     private final long maxBytes;
-    private final Map<StreamPartition, Partition> partitions = new HashMap<>();
+    private final Map<StreamPartition, CachedPartition> partitions = new HashMap<>();
     private final LinkedHashMap<BatchKey, CachedBatch> byUse = new LinkedHashMap<>(64, 0.75f, true);
     private final ReadCoalescer readCoalescer = new ReadCoalescer();
-    private final Set<Reader> readers = new CopyOnWriteArraySet<>();
+    private final Set<CacheReader> readers = new CopyOnWriteArraySet<>();
     private long bytes;
     private long clearCount;
 
@@ -81,12 +81,12 @@ public final class LogCache {
         this.maxBytes = MemoryBudget.shared(settings);
     }
 
-    public void add(Reader reader) {
-        readers.add(reader);
+    public void add(CacheReader cacheReader) {
+        readers.add(cacheReader);
     }
 
-    public void remove(Reader reader) {
-        readers.remove(reader);
+    public void remove(CacheReader cacheReader) {
+        readers.remove(cacheReader);
     }
 
     /**
@@ -96,9 +96,9 @@ public final class LogCache {
      * @param tails the known tail of each partition
      */
     public boolean isWanted(Map<StreamPartition, Long> tails) {
-        for (Reader reader : readers) {
-            Long tail = tails.get(reader.partition());
-            if (tail == null || tail - reader.position() < slabRecords) {
+        for (CacheReader cacheReader : readers) {
+            Long tail = tails.get(cacheReader.partition());
+            if (tail == null || tail - cacheReader.position() < slabRecords) {
                 return true;
             }
         }
@@ -106,7 +106,7 @@ public final class LogCache {
     }
 
     private synchronized boolean isAwaited(Set<StreamPartition> some) {
-        return some.stream().anyMatch(at -> partition(at).awaited);
+        return some.stream().anyMatch(at -> cachedPartition(at).awaited);
     }
 
     /**
@@ -117,7 +117,7 @@ public final class LogCache {
      */
     public void published(StreamPartition at, long tail, List<LogRecord> records) {
         synchronized (this) {
-            Partition partition = partition(at);
+            CachedPartition partition = cachedPartition(at);
             partition.growths++;
             partition.tail = tail;
             partition.tailAsOf = partition.growths;
@@ -132,14 +132,14 @@ public final class LogCache {
      */
     public void grown(StreamPartition at, long head) {
         synchronized (this) {
-            Partition partition = partition(at);
+            CachedPartition partition = cachedPartition(at);
             if (partition.tail < head) {
                 partition.growths++;
             }
         }
-        for (Reader reader : readers) {
-            if (reader.partition().equals(at) && reader.position() < head) {
-                reader.grown();
+        for (CacheReader cacheReader : readers) {
+            if (cacheReader.partition().equals(at) && cacheReader.position() < head) {
+                cacheReader.grown();
             }
         }
     }
@@ -147,9 +147,9 @@ public final class LogCache {
     /** Notifies all readers that the log may have grown. */
     public void allGrown() {
         synchronized (this) {
-            readers.forEach(reader -> partition(reader.partition()).growths++);
+            readers.forEach(cacheReader -> cachedPartition(cacheReader.partition()).growths++);
         }
-        readers.forEach(Reader::grown);
+        readers.forEach(CacheReader::grown);
     }
 
     /**
@@ -165,7 +165,7 @@ public final class LogCache {
 
     /**
      * Prefetches records into the cache. Concurrent reads of the same position share the query. Does nothing if the
-     * partition has no {@link Reader}, because a history must be read sequentially.
+     * partition has no {@link CacheReader}, because a history must be read sequentially.
      *
      * @param log queries the log; not called if the first record is cached
      * @return some of the records
@@ -198,14 +198,14 @@ public final class LogCache {
     }
 
     private synchronized long growths(StreamPartition at) {
-        return partition(at).growths;
+        return cachedPartition(at).growths;
     }
 
     private Log.Slab readLog(StreamPartition at, long from, boolean ahead, Supplier<Log.Slab> log) {
         long growths;
         long asOf;
         synchronized (this) {
-            growths = partition(at).growths;
+            growths = cachedPartition(at).growths;
             asOf = clearCount;
         }
         Log.Slab read = log.get();
@@ -214,7 +214,7 @@ public final class LogCache {
                 // The cache was cleared during the read, so the result may be stale.
                 return read;
             }
-            Partition partition = partition(at);
+            CachedPartition partition = cachedPartition(at);
             if (read.records().isEmpty()) {
                 if (partition.growths == growths && read.dueIn().isEmpty()) {
                     partition.tail = from;
@@ -234,12 +234,14 @@ public final class LogCache {
     }
 
     private long readersOf(StreamPartition at) {
-        return readers.stream().filter(reader -> reader.partition().equals(at)).count();
+        return readers.stream()
+                .filter(cacheReader -> cacheReader.partition().equals(at))
+                .count();
     }
 
     /** Returns whether {@code position} is the current tail, and if so notes that a reader is waiting there. */
     private synchronized boolean awaits(StreamPartition at, long position) {
-        Partition partition = partition(at);
+        CachedPartition partition = cachedPartition(at);
         boolean tail = partition.tail == position && partition.tailAsOf == partition.growths;
         partition.awaited |= tail;
         return tail;
@@ -285,7 +287,7 @@ public final class LogCache {
 
     /** Returns the cached records from a position on. Joins adjacent batches, because publications are often small. */
     synchronized List<LogRecord> cached(StreamPartition at, long from, int limit) {
-        Partition partition = partition(at);
+        CachedPartition partition = cachedPartition(at);
         List<LogRecord> found = new ArrayList<>();
         long next = from;
         while (found.size() < limit) {
@@ -305,7 +307,7 @@ public final class LogCache {
 
     /** Adds the records that are not yet cached. */
     private void put(StreamPartition at, List<LogRecord> records) {
-        TreeMap<Long, CachedBatch> slabs = partition(at).slabs;
+        TreeMap<Long, CachedBatch> slabs = cachedPartition(at).slabs;
         List<LogRecord> rest = dense(records);
         while (!rest.isEmpty()) {
             long first = rest.get(0).position();
@@ -324,7 +326,7 @@ public final class LogCache {
     }
 
     private void add(StreamPartition at, CachedBatch slab) {
-        partition(at).slabs.put(slab.first(), slab);
+        cachedPartition(at).slabs.put(slab.first(), slab);
         byUse.put(new BatchKey(at, slab.first()), slab);
         bytes += slab.bytes();
     }
@@ -334,7 +336,9 @@ public final class LogCache {
         while (bytes > maxBytes && oldest.hasNext()) {
             Map.Entry<BatchKey, CachedBatch> entry = oldest.next();
             oldest.remove();
-            partition(entry.getKey().partition()).slabs.remove(entry.getKey().position());
+            cachedPartition(entry.getKey().partition())
+                    .slabs
+                    .remove(entry.getKey().position());
             bytes -= entry.getValue().bytes();
         }
     }
@@ -347,14 +351,14 @@ public final class LogCache {
         return sum;
     }
 
-    private Partition partition(StreamPartition at) {
-        return partitions.computeIfAbsent(at, p -> new Partition());
+    private CachedPartition cachedPartition(StreamPartition at) {
+        return partitions.computeIfAbsent(at, p -> new CachedPartition());
     }
 
     private void notifyReaders(StreamPartition at) {
-        for (Reader reader : readers) {
-            if (reader.partition().equals(at)) {
-                reader.grown();
+        for (CacheReader cacheReader : readers) {
+            if (cacheReader.partition().equals(at)) {
+                cacheReader.grown();
             }
         }
     }

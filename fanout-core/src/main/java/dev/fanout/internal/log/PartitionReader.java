@@ -36,14 +36,17 @@ public final class PartitionReader {
     private @Nullable LogRecord furthest;
 
     public PartitionReader(
-            StreamPartition partition, Attachment attachment, CursorStores<?> cursorStores, LogCache logCache) {
+            StreamPartition partition,
+            Attachment attachment,
+            CursorStoreAccess<?> cursorStoreAccess,
+            LogCache logCache) {
         this.partition = partition;
         this.delay = attachment.delay();
-        this.log = cursorStores.log();
+        this.log = cursorStoreAccess.log();
         this.logCache = logCache;
-        this.clock = cursorStores.clock();
-        this.source = cursorStores.source();
-        this.replayMarker = new ReplayMarker(cursorStores.cursors(), attachment, partition.partition());
+        this.clock = cursorStoreAccess.clock();
+        this.source = cursorStoreAccess.source();
+        this.replayMarker = new ReplayMarker(cursorStoreAccess.cursors(), attachment, partition.partition());
     }
 
     /** Sets whether a server crash would be reported, so that cached records can be trusted until then. */

@@ -4,7 +4,7 @@ package dev.fanout.internal.lookahead;
 import java.time.Duration;
 
 /**
- * Chooses the number of events per call within a {@link TimeSlice}: as many as take at most twice as long as a single
+ * Chooses the number of events per call within a {@link TenantTimeSlice}: as many as take at most twice as long as a single
  * event. A child whose cost is per event receives events singly. A child whose cost is per call (a bulk request, a
  * transaction) receives enough to amortize that cost.
  *

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lookahead;
 
-import dev.fanout.internal.delivery.SlabPlan;
-import dev.fanout.internal.delivery.SlabPlan.Due;
-import dev.fanout.internal.delivery.SlabPlanner;
+import dev.fanout.internal.delivery.BatchPlan;
+import dev.fanout.internal.delivery.BatchPlan.Due;
+import dev.fanout.internal.delivery.BatchPlanner;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
@@ -32,7 +32,7 @@ public final class DeliveryOrder {
      * Returns all events in a few large chunks. The {@code failing} entities come last: they may fail slowly, and only
      * the success of others shows whether they are at fault.
      */
-    public Iterator<List<Due>> inBulk(SlabPlan plan, Set<Long> failing) {
+    public Iterator<List<Due>> inBulk(BatchPlan plan, Set<Long> failing) {
         return Stream.of(false, true)
                 .map(again -> plan.due().stream()
                         .filter(one -> failing.contains(one.entityNo()) == again)
@@ -42,9 +42,10 @@ public final class DeliveryOrder {
                 .iterator();
     }
 
-    /** Returns the events of one {@link TimeSlice}, which adds newly arrived records to the plan as it runs. */
-    public Iterator<List<Due>> timeSliced(SlabPlanner planner) {
-        return new TimeSlice(order(planner), callSizer, overheadNanos, rest -> withArrivals(rest, planner), platform);
+    /** Returns the events of one {@link TenantTimeSlice}, which adds newly arrived records to the plan as it runs. */
+    public Iterator<List<Due>> timeSliced(BatchPlanner planner) {
+        return new TenantTimeSlice(
+                order(planner), callSizer, overheadNanos, rest -> withArrivals(rest, planner), platform);
     }
 
     /** Records the time that a step spent outside delivery calls. */
@@ -52,12 +53,12 @@ public final class DeliveryOrder {
         overheadNanos = Math.min(nanos, MAX_OVERHEAD_NANOS);
     }
 
-    private List<Due> order(SlabPlanner planner) {
+    private List<Due> order(BatchPlanner planner) {
         return TenantInterleaver.order(planner.plan().unsettled(), tenantLookahead.noisyTenants());
     }
 
     /** Merges newly arrived records into {@code rest}. Returns the same list if there are none. */
-    private List<Due> withArrivals(List<Due> rest, SlabPlanner planner) {
+    private List<Due> withArrivals(List<Due> rest, BatchPlanner planner) {
         if (!planner.isFullyFiltered()) {
             return rest;
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lookahead;
 
-import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.BatchPlan.Due;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

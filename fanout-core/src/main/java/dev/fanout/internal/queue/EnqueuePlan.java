@@ -40,7 +40,7 @@ final class EnqueuePlan {
 
     private final ChildFilter childFilter;
     private final FilterRetrier filterRetrier;
-    private final DepthQuota depthQuota;
+    private final QueueDepthLimiter queueDepthLimiter;
     private final FilterInvoker calls;
     private final Platform platform;
     private final List<Item> items = new ArrayList<>();
@@ -49,7 +49,7 @@ final class EnqueuePlan {
     private final Map<List<Long>, Block> blocks = new LinkedHashMap<>();
     private final List<Item> undecided = new ArrayList<>();
     private final List<Decided> decided = new ArrayList<>();
-    private final List<Failure> failures = new ArrayList<>();
+    private final List<FilterFailure> failures = new ArrayList<>();
 
     /** The instances that have yet to be offered the current record. */
     private final Deque<CachedInstance> remaining = new ArrayDeque<>();
@@ -59,7 +59,7 @@ final class EnqueuePlan {
     private boolean hung;
 
     /** A failure of an instance's filter function for an event. */
-    record Failure(CachedInstance instance, Event event, int attempts, boolean parked, Throwable cause) {}
+    record FilterFailure(CachedInstance instance, Event event, int attempts, boolean parked, Throwable cause) {}
 
     /**
      * Creates an empty plan.
@@ -69,12 +69,12 @@ final class EnqueuePlan {
     EnqueuePlan(
             ChildFilter childFilter,
             FilterRetrier filterRetrier,
-            DepthQuota depthQuota,
+            QueueDepthLimiter queueDepthLimiter,
             FilterInvoker calls,
             Platform platform) {
         this.childFilter = childFilter;
         this.filterRetrier = filterRetrier;
-        this.depthQuota = depthQuota;
+        this.queueDepthLimiter = queueDepthLimiter;
         this.calls = calls;
         this.platform = platform;
     }
@@ -214,7 +214,7 @@ final class EnqueuePlan {
                             instance.change(),
                             times,
                             Throwables.text(failure)));
-            recordFailure(new Failure(instance, record.event(), times, false, failure));
+            recordFailure(new FilterFailure(instance, record.event(), times, false, failure));
         } else {
             block(
                     filterRetryState.failed(instance.no(), record, Outcome.failed(failure), begun, platform.nanoTime()),
@@ -227,17 +227,17 @@ final class EnqueuePlan {
 
     private void block(Block block, CachedInstance instance, LogRecord record, Throwable failure) {
         blocks.put(List.of(instance.no(), record.entityNo()), block);
-        recordFailure(new Failure(instance, record.event(), block.attempts(), block.parked(), failure));
+        recordFailure(new FilterFailure(instance, record.event(), block.attempts(), block.parked(), failure));
     }
 
-    private void recordFailure(Failure failure) {
+    private void recordFailure(FilterFailure failure) {
         hung |= failure.cause() instanceof HandlerTimeoutException;
         failures.add(failure);
     }
 
-    /** Adds an item if the quota allows, and returns the result of {@link DepthQuota#reserve}. */
+    /** Adds an item if the quota allows, and returns the result of {@link QueueDepthLimiter#reserve}. */
     private @Nullable State put(CachedInstance instance, LogRecord record) {
-        State refusal = depthQuota.reserve(instance, taken.getOrDefault(instance.no(), 0));
+        State refusal = queueDepthLimiter.reserve(instance, taken.getOrDefault(instance.no(), 0));
         if (refusal == null) {
             items.add(item(instance, record));
             taken.merge(instance.no(), 1, Integer::sum);
@@ -306,7 +306,7 @@ final class EnqueuePlan {
     }
 
     /** Returns the failures of filter functions. */
-    List<Failure> failures() {
+    List<FilterFailure> failures() {
         return failures;
     }
 }

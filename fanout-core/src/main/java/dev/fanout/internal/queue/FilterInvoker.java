@@ -40,28 +40,28 @@ final class FilterInvoker {
     private final long timeout;
 
     /** The detached calls that have not returned, by instance. */
-    private final Map<Long, Call> running = new HashMap<>();
+    private final Map<Long, FilterCall> running = new HashMap<>();
 
-    private final Map<Key, Call> results = new HashMap<>();
+    private final Map<FilterCallKey, FilterCall> results = new HashMap<>();
 
     /** The call that the loop is in. */
-    private @Nullable Call current;
+    private @Nullable FilterCall current;
 
     private @Nullable CallWatchdog callWatchdog;
     private boolean deferred;
 
     /** Registering an instance again creates a new {@link CachedInstance}, to which earlier results do not apply. */
-    private record Key(CachedInstance instance, Object eventId) {}
+    private record FilterCallKey(CachedInstance instance, Object eventId) {}
 
-    private static final class Call {
-        private final Key key;
+    private static final class FilterCall {
+        private final FilterCallKey filterCallKey;
         private final long begun;
         private long reportAfter;
         private boolean passes;
         private @Nullable Throwable failure;
 
-        Call(Key key, long begun) {
-            this.key = key;
+        FilterCall(FilterCallKey filterCallKey, long begun) {
+            this.filterCallKey = filterCallKey;
             this.begun = begun;
         }
     }
@@ -138,15 +138,15 @@ final class FilterInvoker {
     /** Returns the nanoseconds until the next check, or zero if it detached the current call. */
     private synchronized long detachIfLate() {
         long grace = Math.max(MIN_GRACE, GRACE >> Math.min(running.size(), Integer.SIZE));
-        Call call = current;
-        long left = call == null ? grace : call.begun + grace - platform.nanoTime();
-        if (call == null || left > 0) {
+        FilterCall filterCall = current;
+        long left = filterCall == null ? grace : filterCall.begun + grace - platform.nanoTime();
+        if (filterCall == null || left > 0) {
             return left;
         }
         current = null;
-        call.reportAfter = 2 * timeout;
-        running.put(call.key.instance().no(), call);
-        limiter.add(call.key.instance());
+        filterCall.reportAfter = 2 * timeout;
+        running.put(filterCall.filterCallKey.instance().no(), filterCall);
+        limiter.add(filterCall.filterCallKey.instance());
         return 0;
     }
 
@@ -159,7 +159,7 @@ final class FilterInvoker {
 
     /** Returns when the call began whose result {@link #test} will return for this event. */
     synchronized long begun(CachedInstance instance, Event event) {
-        Call done = results.isEmpty() ? null : results.get(new Key(instance, event.id()));
+        FilterCall done = results.isEmpty() ? null : results.get(new FilterCallKey(instance, event.id()));
         return done == null ? platform.nanoTime() : done.begun;
     }
 
@@ -171,40 +171,40 @@ final class FilterInvoker {
      */
     boolean test(CachedInstance instance, Predicate<Event> function, Event event) throws Throwable {
         CallWatchdog own = Objects.requireNonNull(callWatchdog);
-        Key key = new Key(instance, event.id());
-        Call call = takeResult(key);
-        if (call == null) {
-            call = begin(key);
+        FilterCallKey filterCallKey = new FilterCallKey(instance, event.id());
+        FilterCall filterCall = takeResult(filterCallKey);
+        if (filterCall == null) {
+            filterCall = begin(filterCallKey);
             try {
-                call.passes = own.test(function, event);
+                filterCall.passes = own.test(function, event);
             } catch (Throwable failure) {
-                call.failure = failure;
+                filterCall.failure = failure;
             }
-            end(call);
+            end(filterCall);
         }
-        if (call.failure != null) {
-            throw call.failure;
+        if (filterCall.failure != null) {
+            throw filterCall.failure;
         }
-        return call.passes;
+        return filterCall.passes;
     }
 
-    private synchronized @Nullable Call takeResult(Key key) {
-        return results.isEmpty() ? null : results.remove(key);
+    private synchronized @Nullable FilterCall takeResult(FilterCallKey filterCallKey) {
+        return results.isEmpty() ? null : results.remove(filterCallKey);
     }
 
-    private synchronized Call begin(Key key) {
-        current = new Call(key, platform.nanoTime());
+    private synchronized FilterCall begin(FilterCallKey filterCallKey) {
+        current = new FilterCall(filterCallKey, platform.nanoTime());
         return current;
     }
 
-    private synchronized void end(Call call) {
-        if (current == call) {
+    private synchronized void end(FilterCall filterCall) {
+        if (current == filterCall) {
             current = null;
             return;
         }
-        running.remove(call.key.instance().no());
-        limiter.remove(call.key.instance());
-        results.put(call.key, call);
+        running.remove(filterCall.filterCallKey.instance().no());
+        limiter.remove(filterCall.filterCallKey.instance());
+        results.put(filterCall.filterCallKey, filterCall);
         throw new Detached();
     }
 
@@ -216,16 +216,18 @@ final class FilterInvoker {
         long next;
         synchronized (this) {
             results.keySet()
-                    .removeIf(key ->
-                            queueContext.subscriptions().find(key.instance().no()) != key.instance());
+                    .removeIf(filterCallKey -> queueContext
+                                    .subscriptions()
+                                    .find(filterCallKey.instance().no())
+                            != filterCallKey.instance());
             next = deferred ? interval : Long.MAX_VALUE;
             deferred = false;
-            for (Call call : running.values()) {
-                long elapsed = now - call.begun;
+            for (FilterCall filterCall : running.values()) {
+                long elapsed = now - filterCall.begun;
                 next = Math.min(next, Math.min(interval, Math.max(MIN_GRACE, elapsed / 4)));
-                if (elapsed >= call.reportAfter) {
-                    call.reportAfter = 2 * elapsed;
-                    hanging.put(call.key.instance(), Duration.ofNanos(elapsed));
+                if (elapsed >= filterCall.reportAfter) {
+                    filterCall.reportAfter = 2 * elapsed;
+                    hanging.put(filterCall.filterCallKey.instance(), Duration.ofNanos(elapsed));
                 }
             }
         }

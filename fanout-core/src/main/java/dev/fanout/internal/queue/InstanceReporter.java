@@ -49,11 +49,12 @@ final class InstanceReporter {
         }
     }
 
-    private void failed(EnqueuePlan.Failure failure) {
-        CachedInstance instance = failure.instance();
-        listener.instanceFailed(queue, instance.tenant(), instance.id(), failure.attempts(), failure.cause());
-        if (failure.parked()) {
-            String why = Throwables.text(failure.cause());
+    private void failed(EnqueuePlan.FilterFailure filterFailure) {
+        CachedInstance instance = filterFailure.instance();
+        listener.instanceFailed(
+                queue, instance.tenant(), instance.id(), filterFailure.attempts(), filterFailure.cause());
+        if (filterFailure.parked()) {
+            String why = Throwables.text(filterFailure.cause());
             warnThrottled(
                     "parked an entity for an instance, see Queue.parked(..)",
                     "queue={} partition={} instance={} parked entity={} version={} after attempts={}, since its function fails;"
@@ -61,9 +62,9 @@ final class InstanceReporter {
                     queue,
                     partition,
                     instance,
-                    failure.event().entity(),
-                    failure.event().version(),
-                    failure.attempts(),
+                    filterFailure.event().entity(),
+                    filterFailure.event().version(),
+                    filterFailure.attempts(),
                     why);
             listener.instanceParked(queue, instance.tenant(), instance.id(), why);
         }

@@ -112,7 +112,7 @@ final class LaggingInstances {
     }
 
     /** Returns the lagging instances that can proceed now. */
-    List<Behind> due(Subscriptions subscriptions, DepthQuota depthQuota, long cursor, long now) {
+    List<Behind> due(Subscriptions subscriptions, QueueDepthLimiter queueDepthLimiter, long cursor, long now) {
         List<Behind> due = new ArrayList<>();
         List<CachedInstance> full = new ArrayList<>();
         for (Behind one : behind.values()) {
@@ -129,12 +129,12 @@ final class LaggingInstances {
                 full.add(instance);
             }
         }
-        due.addAll(emptied(full, depthQuota, now));
+        due.addAll(emptied(full, queueDepthLimiter, now));
         return due;
     }
 
-    private Collection<Behind> emptied(List<CachedInstance> full, DepthQuota depthQuota, long now) {
-        Set<Long> emptied = depthQuota.halfEmpty(full);
+    private Collection<Behind> emptied(List<CachedInstance> full, QueueDepthLimiter queueDepthLimiter, long now) {
+        Set<Long> emptied = queueDepthLimiter.halfEmpty(full);
         full.forEach(one ->
                 notBefore.put(one.no(), now + settings.reconcileInterval().toNanos()));
         return behind.values().stream()

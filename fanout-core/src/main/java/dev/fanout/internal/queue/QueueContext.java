@@ -3,10 +3,10 @@ package dev.fanout.internal.queue;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
+import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.delivery.CursorState;
-import dev.fanout.internal.delivery.Delivery;
 import dev.fanout.internal.delivery.ProjectionInvoker;
-import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.topology.ChildFilter;
@@ -29,15 +29,15 @@ public record QueueContext(
         FanoutListener listener,
         Runnable unknownFilterHandler,
         WarningThrottle warnings)
-        implements Delivery.Factory {
+        implements BatchDelivery.Factory {
 
     @Override
-    public <T> Delivery<T> make(
+    public <T> BatchDelivery<T> make(
             ChildFilter childFilter,
             ProjectionInvoker projectionInvoker,
             CursorState<T> cursorState,
-            CursorStores<T> cursorStores,
+            CursorStoreAccess<T> cursorStoreAccess,
             Platform platform) {
-        return new QueueDelivery<>(this, childFilter, cursorState, cursorStores, platform);
+        return new QueueDelivery<>(this, childFilter, cursorState, cursorStoreAccess, platform);
     }
 }

@@ -5,14 +5,14 @@ import dev.fanout.CodecException;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.State;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.delivery.BatchDelivery;
+import dev.fanout.internal.delivery.BatchPlan;
+import dev.fanout.internal.delivery.BatchPlan.Due;
+import dev.fanout.internal.delivery.BatchSizer;
 import dev.fanout.internal.delivery.Checkpointer;
 import dev.fanout.internal.delivery.CursorState;
-import dev.fanout.internal.delivery.Delivery;
 import dev.fanout.internal.delivery.DeliveryResult;
-import dev.fanout.internal.delivery.SlabPlan;
-import dev.fanout.internal.delivery.SlabPlan.Due;
-import dev.fanout.internal.delivery.SlabSizer;
-import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.NextStep;
@@ -52,7 +52,7 @@ import java.util.stream.Collectors;
  *
  * @param <T> the store's transaction handle
  */
-final class QueueDelivery<T> implements Delivery<T> {
+final class QueueDelivery<T> implements BatchDelivery<T> {
 
     private static final int FIRST_BATCH = 512;
 
@@ -60,13 +60,13 @@ final class QueueDelivery<T> implements Delivery<T> {
     private final Subscriptions subscriptions;
     private final ChildFilter childFilter;
     private final CursorState<T> cursorState;
-    private final CursorStores<T> cursorStores;
+    private final CursorStoreAccess<T> cursorStoreAccess;
     private final Queues queues;
     private final Platform platform;
     private final LaggingInstances laggingInstances;
     private final FilterRetrier filterRetrier;
-    private final DepthQuota depthQuota;
-    private final SlabSizer slabSizer;
+    private final QueueDepthLimiter queueDepthLimiter;
+    private final BatchSizer batchSizer;
     private final InstanceReporter reports;
     private final FilterInvoker calls;
     private int seenInvalidations = -1;
@@ -84,14 +84,14 @@ final class QueueDelivery<T> implements Delivery<T> {
             QueueContext queueContext,
             ChildFilter childFilter,
             CursorState<T> cursorState,
-            CursorStores<T> cursorStores,
+            CursorStoreAccess<T> cursorStoreAccess,
             Platform platform) {
         this.queueContext = queueContext;
         this.subscriptions = queueContext.subscriptions();
         this.childFilter = childFilter;
         this.cursorState = cursorState;
-        this.cursorStores = cursorStores;
-        this.queues = cursorStores.queues();
+        this.cursorStoreAccess = cursorStoreAccess;
+        this.queues = cursorStoreAccess.queues();
         this.platform = platform;
         Backoff backoff = new Backoff(
                 platform,
@@ -100,8 +100,8 @@ final class QueueDelivery<T> implements Delivery<T> {
         this.laggingInstances = new LaggingInstances(queueContext.settings(), backoff);
         this.filterRetrier =
                 new FilterRetrier(queueContext, cursorState.partition(), queues.blocks(), backoff, platform);
-        this.slabSizer = new SlabSizer(queueContext.memoryBudget(), FIRST_BATCH);
-        this.depthQuota = new DepthQuota(queues, queueContext.partitions());
+        this.batchSizer = new BatchSizer(queueContext.memoryBudget(), FIRST_BATCH);
+        this.queueDepthLimiter = new QueueDepthLimiter(queues, queueContext.partitions());
         this.reports = new InstanceReporter(
                 queueContext.attachment().child(),
                 cursorState.partition(),
@@ -121,7 +121,7 @@ final class QueueDelivery<T> implements Delivery<T> {
             seenInvalidations = cursorState.invalidations();
             laggingInstances.invalidate();
             filterRetrier.invalidate();
-            depthQuota.clear();
+            queueDepthLimiter.clear();
         }
         laggingInstances.read(
                 subscriptions.newest(), () -> queues.behind(queueContext.attachment(), cursorState.partition()));
@@ -134,12 +134,12 @@ final class QueueDelivery<T> implements Delivery<T> {
     }
 
     @Override
-    public List<CallResult> deliver(SlabPlan plan, List<Due> events, Checkpointer checkpointer) {
+    public List<CallResult> deliver(BatchPlan plan, List<Due> events, Checkpointer checkpointer) {
         if (!refresh()) {
             Outcome later = Outcome.retry(queueContext.settings().reconcileInterval());
             return List.of(new CallResult(events, new DeliveryResult(List.of(later), false)));
         }
-        EnqueuePlan enqueuePlan = new EnqueuePlan(ChildFilter.ALL, filterRetrier, depthQuota, calls, platform);
+        EnqueuePlan enqueuePlan = new EnqueuePlan(ChildFilter.ALL, filterRetrier, queueDepthLimiter, calls, platform);
         List<Outcome> outcomes = fanOut(events.stream().map(Due::record).toList(), enqueuePlan);
         DeliveryResult deliveryResult = new DeliveryResult(outcomes, false);
         plan.settle(events, outcomes);
@@ -206,7 +206,7 @@ final class QueueDelivery<T> implements Delivery<T> {
     }
 
     private NextStep retry() {
-        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetrier, depthQuota, calls, platform);
+        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetrier, queueDepthLimiter, calls, platform);
         NextStep nextStep = filterRetrier.retry(enqueuePlan);
         writeInPlace(
                 new Enqueued(enqueuePlan.items(), List.of(), Set.of(), enqueuePlan.blocks(), Map.of()), enqueuePlan);
@@ -224,7 +224,7 @@ final class QueueDelivery<T> implements Delivery<T> {
     private NextStep catchUp() {
         long now = platform.nanoTime();
         long cursor = cursorState.cursor().position();
-        Map<Long, Behind> due = laggingInstances.due(subscriptions, depthQuota, cursor, now).stream()
+        Map<Long, Behind> due = laggingInstances.due(subscriptions, queueDepthLimiter, cursor, now).stream()
                 .filter(one -> one.position() < cursor || cursor >= horizon || one.state() != State.CATCHING_UP)
                 .filter(this::canProceed)
                 .collect(Collectors.toMap(Behind::instance, one -> one));
@@ -233,9 +233,9 @@ final class QueueDelivery<T> implements Delivery<T> {
             return laggingInstances.nextStep(cursor, now, this::canProceed);
         }
         try {
-            slabSizer.took(catchUp(due, gone, cursor), platform.nanoTime() - now);
+            batchSizer.took(catchUp(due, gone, cursor), platform.nanoTime() - now);
         } catch (StoreUnavailableException | UnreadableException maybeTooMuch) {
-            slabSizer.shrink();
+            batchSizer.shrink();
             throw maybeTooMuch;
         }
         return NextStep.NOW;
@@ -256,7 +256,7 @@ final class QueueDelivery<T> implements Delivery<T> {
         long end = batch.isEmpty()
                 ? cursor
                 : Math.min(cursor, batch.get(batch.size() - 1).position() + 1);
-        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetrier, depthQuota, calls, platform);
+        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetrier, queueDepthLimiter, calls, platform);
         Map<Long, Gate> gates =
                 cursorState.gates(batch.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
         List<LogRecord> records =
@@ -272,9 +272,9 @@ final class QueueDelivery<T> implements Delivery<T> {
 
     private List<LogRecord> read(long from) {
         StreamPartition partition = new StreamPartition(queueContext.attachment().stream(), cursorState.partition());
-        return cursorStores
+        return cursorStoreAccess
                 .log()
-                .read(partition, from, slabSizer.records(), slabSizer.bytes(), Duration.ZERO)
+                .read(partition, from, batchSizer.records(), batchSizer.bytes(), Duration.ZERO)
                 .records();
     }
 

@@ -7,7 +7,7 @@ import dev.fanout.Rebuild.Form;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.internal.topology.ChildRegistry;
-import dev.fanout.internal.topology.Declarations;
+import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.DeliveryPath;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.ProjectionCapabilities;
@@ -86,7 +86,7 @@ public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
         try {
             store.history()
                     .begin(new History.Order(
-                            child.name(), Form.DRILL, false, false, Declarations.epoch(store.platform())));
+                            child.name(), Form.DRILL, false, false, DeclarationMapper.epoch(store.platform())));
         } catch (StartRefusedException notNow) {
             LOG.info("no drill of child={} now: {}", child.name(), notNow.getMessage());
         }

@@ -43,7 +43,7 @@ public final class GenerationComparison {
     private final Attachment shadow;
     private final int partitions;
     private final long lastEntity;
-    private final Reader reader;
+    private final GenerationReader generationReader;
 
     private final List<Numbered> suspects = new ArrayList<>();
     private final List<EntityRef> differing = new ArrayList<>();
@@ -53,7 +53,7 @@ public final class GenerationComparison {
 
     /** Reads entities from a generation. */
     @FunctionalInterface
-    public interface Reader {
+    public interface GenerationReader {
 
         /** Returns a generation's state of an entity, as any value that supports {@code equals}. */
         Optional<?> read(int generation, EntityRef entity) throws Exception;
@@ -75,7 +75,7 @@ public final class GenerationComparison {
             int partitions,
             long older,
             long lastEntity,
-            Reader reader) {
+            GenerationReader generationReader) {
         this.history = store.history();
         this.log = store.log();
         this.cursors = store.cursors();
@@ -84,7 +84,7 @@ public final class GenerationComparison {
         this.shadow = shadow;
         this.next = older + 1;
         this.lastEntity = lastEntity;
-        this.reader = reader;
+        this.generationReader = generationReader;
     }
 
     /** Compares one page, or rechecks the differences. Returns whether the comparison is complete. */
@@ -156,7 +156,9 @@ public final class GenerationComparison {
     }
 
     private boolean isSame(EntityRef entity) throws Exception {
-        return Objects.equals(reader.read(serving.generation(), entity), reader.read(shadow.generation(), entity));
+        return Objects.equals(
+                generationReader.read(serving.generation(), entity),
+                generationReader.read(shadow.generation(), entity));
     }
 
     /** Describes the differences; empty if there are none. */

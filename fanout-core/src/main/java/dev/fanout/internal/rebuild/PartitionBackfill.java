@@ -6,7 +6,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.cursor.CursorWorker;
-import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
@@ -45,7 +45,7 @@ public final class PartitionBackfill<T> {
     private final History history;
     private final LeaseGuard leaseGuard;
     private final HistoryReader reader;
-    private final HistoryCursors<T> cursors;
+    private final BackfillCursors<T> cursors;
     private final LogCache logCache;
     private final CursorWorker<T> worker;
 
@@ -58,7 +58,7 @@ public final class PartitionBackfill<T> {
      * @param own selects the partition's entities
      * @param upstream the upstream children from the root down, each with the partitions that it reads
      */
-    record Target(
+    record BackfillTarget(
             Lease lease,
             Attachment attachment,
             Attachment serving,
@@ -73,30 +73,40 @@ public final class PartitionBackfill<T> {
      *
      * @param childRuntime the child's runtime, with all filters on the delivery path
      */
-    PartitionBackfill(Target target, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
-        this.lease = target.lease();
-        this.attachment = target.attachment();
-        this.rebuild = target.rebuild();
-        this.partition = target.partition().partition();
+    PartitionBackfill(
+            BackfillTarget backfillTarget, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
+        this.lease = backfillTarget.lease();
+        this.attachment = backfillTarget.attachment();
+        this.rebuild = backfillTarget.rebuild();
+        this.partition = backfillTarget.partition().partition();
         this.history = store.history();
         this.leaseGuard = cursorContext.leaseGuard();
         this.reader = new HistoryReader(
-                history, rebuild, partition, target.stream(), target.own(), backfillCutoff(target, store));
-        this.cursors = new HistoryCursors<>(store.cursors(), reader);
+                history,
+                rebuild,
+                partition,
+                backfillTarget.stream(),
+                backfillTarget.own(),
+                backfillCutoff(backfillTarget, store));
+        this.cursors = new BackfillCursors<>(store.cursors(), reader);
         this.logCache = new LogCache(cursorContext.settings());
         this.worker = new CursorWorker<>(
                 lease,
-                target.attachment(),
-                target.partition(),
-                CursorStores.of(store).paged(reader, cursors),
+                backfillTarget.attachment(),
+                backfillTarget.partition(),
+                CursorStoreAccess.of(store).paged(reader, cursors),
                 childRuntime,
                 cursorContext.with(logCache, withFastRetries(cursorContext.settings())),
                 () -> {});
     }
 
-    private static BackfillCutoff backfillCutoff(Target target, Store<?> store) {
+    private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Store<?> store) {
         return new BackfillCutoff(
-                store.history(), store.cursors(), target.upstream(), target.partition(), target.serving());
+                store.history(),
+                store.cursors(),
+                backfillTarget.upstream(),
+                backfillTarget.partition(),
+                backfillTarget.serving());
     }
 
     private static Settings withFastRetries(Settings settings) {
@@ -107,8 +117,8 @@ public final class PartitionBackfill<T> {
 
     /** Creates the cursor of a generation that is backfilled but not serving yet. */
     public static <T> Worker shadowCursor(
-            Target target, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
-        return ShadowCursorWorker.of(target, store, childRuntime, cursorContext);
+            BackfillTarget backfillTarget, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
+        return ShadowCursorWorker.of(backfillTarget, store, childRuntime, cursorContext);
     }
 
     /** Returns whether the backfill is complete and stored as such. */

@@ -16,7 +16,7 @@ import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.topology.ChildRegistry;
-import dev.fanout.internal.topology.Declarations;
+import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.DeliveryPath;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.ProjectionCapabilities;
@@ -50,7 +50,7 @@ public record RebuildWorkerFactory<T>(
     public Worker withBackfill(
             Worker cursor,
             Lease lease,
-            Resource.Partition<T> child,
+            Resource.PartitionResource<T> child,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
             Supplier<Layout> layout) {
@@ -63,7 +63,7 @@ public record RebuildWorkerFactory<T>(
                     DeliveryPath deliveryPath =
                             DeliveryPath.requireComplete(child.spec(), engineConfig, childRegistry, layout.get());
                     return new PartitionBackfill<>(
-                            target(lease, child, rebuild, deliveryPath, layout.get()),
+                            backfillTarget(lease, child, rebuild, deliveryPath, layout.get()),
                             store,
                             childRuntime.forBackfill(),
                             cursorContext);
@@ -92,7 +92,7 @@ public record RebuildWorkerFactory<T>(
 
     private @Nullable Worker shadowCursor(
             Lease lease,
-            Resource.Partition<T> child,
+            Resource.PartitionResource<T> child,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
             Layout layout) {
@@ -100,20 +100,24 @@ public record RebuildWorkerFactory<T>(
         if (rebuild == null) {
             return null;
         }
-        PartitionBackfill.Target target = target(
+        PartitionBackfill.BackfillTarget backfillTarget = backfillTarget(
                 lease,
                 child,
                 rebuild,
                 DeliveryPath.requireComplete(child.spec(), engineConfig, childRegistry, layout),
                 layout);
-        return PartitionBackfill.shadowCursor(target, store, childRuntime, cursorContext);
+        return PartitionBackfill.shadowCursor(backfillTarget, store, childRuntime, cursorContext);
     }
 
-    private static <T> PartitionBackfill.Target target(
-            Lease lease, Resource.Partition<T> child, Rebuilding rebuild, DeliveryPath deliveryPath, Layout layout) {
+    private static <T> PartitionBackfill.BackfillTarget backfillTarget(
+            Lease lease,
+            Resource.PartitionResource<T> child,
+            Rebuilding rebuild,
+            DeliveryPath deliveryPath,
+            Layout layout) {
         Layout.Stream stream = layout.stream(child.attachment().stream()).orElseThrow();
         int partition = child.partition().partition();
-        return new PartitionBackfill.Target(
+        return new PartitionBackfill.BackfillTarget(
                 lease,
                 child.attachment(),
                 layout.attachment(rebuild.child()).orElseThrow(),
@@ -133,7 +137,7 @@ public record RebuildWorkerFactory<T>(
     }
 
     /** Creates the coordinator of a rebuild. */
-    public Worker coordinator(Lease lease, Resource.Rebuild<T> rebuild, LeaseGuard leaseGuard, Layout layout) {
+    public Worker coordinator(Lease lease, Resource.RebuildResource<T> rebuild, LeaseGuard leaseGuard, Layout layout) {
         return new RebuildCoordinator(
                 lease,
                 rebuild.rebuild(),
@@ -186,7 +190,7 @@ public record RebuildWorkerFactory<T>(
                     Rebuild.Form.IN_PLACE,
                     true,
                     rebuild.effects(),
-                    Declarations.epoch(store.platform())));
+                    DeclarationMapper.epoch(store.platform())));
         }
 
         @Override

@@ -6,7 +6,7 @@ import dev.fanout.Event;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.cursor.CursorWorker;
-import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
@@ -38,18 +38,21 @@ final class ShadowCursorWorker implements Worker {
     }
 
     static <T> Worker of(
-            PartitionBackfill.Target target,
+            PartitionBackfill.BackfillTarget backfillTarget,
             Store<T> store,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext) {
         LogCache logCache = new LogCache(cursorContext.settings());
         Log log = new TrailingLog(
-                store.log(), store.cursors(), target.serving(), target.rebuild().effects());
+                store.log(),
+                store.cursors(),
+                backfillTarget.serving(),
+                backfillTarget.rebuild().effects());
         CursorWorker<T> worker = new CursorWorker<>(
-                target.lease(),
-                target.attachment(),
-                target.partition(),
-                CursorStores.of(store).paged(log, store.cursors()),
+                backfillTarget.lease(),
+                backfillTarget.attachment(),
+                backfillTarget.partition(),
+                CursorStoreAccess.of(store).paged(log, store.cursors()),
                 childRuntime,
                 cursorContext.with(logCache, cursorContext.settings()),
                 () -> {});

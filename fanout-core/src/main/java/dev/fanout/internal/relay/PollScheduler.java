@@ -29,7 +29,7 @@ import java.util.OptionalLong;
  */
 final class PollScheduler {
 
-    enum State {
+    enum PollState {
         AWAKE,
         DROWSY,
         ASLEEP
@@ -66,7 +66,7 @@ final class PollScheduler {
     private final Wakes wakes;
     private final int lane;
 
-    private State state = State.AWAKE;
+    private PollState pollState = PollState.AWAKE;
     private long horizon;
     private long lastRows;
     private int emptyPolls;
@@ -81,13 +81,13 @@ final class PollScheduler {
         this.halvedAt = now;
     }
 
-    State state() {
-        return state;
+    PollState pollState() {
+        return pollState;
     }
 
     /** Returns whether the relay is busy. It then polls soon without a notification, and collects a larger batch. */
     boolean isBusy() {
-        return state == State.AWAKE && recentRows >= BUSY_ROWS;
+        return pollState == PollState.AWAKE && recentRows >= BUSY_ROWS;
     }
 
     /** Schedules the next poll after one that found rows. {@code full} is true if more may remain. */
@@ -97,15 +97,15 @@ final class PollScheduler {
         emptyPolls = 0;
         count(rows, now);
         if (soonAfterTheLast || full || recentRows >= BUSY_ROWS) {
-            state = State.AWAKE;
+            pollState = PollState.AWAKE;
         }
-        if (state == State.AWAKE) {
+        if (pollState == PollState.AWAKE) {
             wakes.hold(lane);
         }
         if (full) {
             return NextStep.NOW;
         }
-        return switch (state) {
+        return switch (pollState) {
             case AWAKE -> NextStep.after(isBusy() ? BUSY_PAUSE : AWAKE_POLL);
             case DROWSY -> NextStep.after(AWAKE_POLL);
             case ASLEEP -> NextStep.after(settings.pollInterval());
@@ -116,7 +116,7 @@ final class PollScheduler {
     NextStep afterEmptyPoll(Publication publication, long now, boolean hinted) {
         emptyPolls++;
         count(0, now);
-        return switch (state) {
+        return switch (pollState) {
             case AWAKE -> awake(now, hinted);
             case DROWSY -> drowsy(publication, hinted);
             case ASLEEP -> NextStep.after(hinted ? HINT_POLL : settings.pollInterval());
@@ -141,7 +141,7 @@ final class PollScheduler {
             OptionalLong drawn = wakes.letGo(lane);
             if (drawn.isPresent()) {
                 horizon = drawn.getAsLong();
-                state = State.DROWSY;
+                pollState = PollState.DROWSY;
                 emptyPolls = 0;
                 return NextStep.NOW;
             }
@@ -151,7 +151,7 @@ final class PollScheduler {
 
     private NextStep drowsy(Publication publication, boolean hinted) {
         if (publication.running() >= horizon) {
-            state = State.ASLEEP;
+            pollState = PollState.ASLEEP;
             return NextStep.after(hinted ? HINT_POLL : settings.pollInterval());
         }
         return hinted ? NextStep.after(HINT_POLL) : backOff();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WorkerRunner {
 
-    private enum State {
+    private enum RunState {
         IDLE,
         BUSY,
         STOPPED
@@ -23,26 +23,26 @@ public final class WorkerRunner {
 
     private final Platform platform;
     private final Worker worker;
-    private final OutageTracker outageTracker;
+    private final DatabaseOutageTracker databaseOutageTracker;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
-    private State state = State.IDLE;
+    private RunState runState = RunState.IDLE;
     private boolean signalled;
     private boolean stopping;
     private Platform.@Nullable Timer timer;
 
     /** Creates an idle runner. The first signal starts it. */
-    public WorkerRunner(Platform platform, Worker worker, OutageTracker outageTracker) {
+    public WorkerRunner(Platform platform, Worker worker, DatabaseOutageTracker databaseOutageTracker) {
         this.platform = platform;
         this.worker = worker;
-        this.outageTracker = outageTracker;
+        this.databaseOutageTracker = databaseOutageTracker;
     }
 
     /** Requests a step as soon as possible. */
     public synchronized void signal() {
-        if (state == State.BUSY) {
+        if (runState == RunState.BUSY) {
             signalled = true;
-        } else if (state == State.IDLE) {
+        } else if (runState == RunState.IDLE) {
             queue();
         }
     }
@@ -64,7 +64,7 @@ public final class WorkerRunner {
     public synchronized CompletableFuture<Void> stop() {
         stopping = true;
         cancelTimer();
-        if (state == State.IDLE) {
+        if (runState == RunState.IDLE) {
             end();
         }
         return stopped;
@@ -72,7 +72,7 @@ public final class WorkerRunner {
 
     private void queue() {
         cancelTimer();
-        state = State.BUSY;
+        runState = RunState.BUSY;
         try {
             platform.execute(this::run);
         } catch (RejectedExecutionException shutDown) {
@@ -101,18 +101,18 @@ public final class WorkerRunner {
     }
 
     private NextStep stepOrBackOff() {
-        long since = outageTracker.endedOutages();
+        long since = databaseOutageTracker.endedOutages();
         try {
             NextStep nextStep = worker.step();
             if (!nextStep.idle()) {
-                outageTracker.succeeded(worker.name());
+                databaseOutageTracker.succeeded(worker.name());
             }
             return nextStep;
         } catch (Throwable failure) {
             if (failure instanceof RejectedExecutionException && isStopping()) {
                 return NextStep.ON_SIGNAL; // The engine closed without waiting for this step.
             }
-            return NextStep.after(worker.pause(outageTracker.failed(worker.name(), since, failure)));
+            return NextStep.after(worker.pause(databaseOutageTracker.failed(worker.name(), since, failure)));
         }
     }
 
@@ -130,7 +130,7 @@ public final class WorkerRunner {
             signalled = false;
             return true;
         }
-        state = State.IDLE;
+        runState = RunState.IDLE;
         if (!nextStep.onSignalOnly()) {
             timer = platform.schedule(Duration.ofNanos(nextStep.nanos()), this::signal);
         }
@@ -138,9 +138,9 @@ public final class WorkerRunner {
     }
 
     private void end() {
-        state = State.STOPPED;
+        runState = RunState.STOPPED;
         cancelTimer();
-        outageTracker.ended(worker.name());
+        databaseOutageTracker.ended(worker.name());
         stopped.complete(null);
     }
 

@@ -37,7 +37,7 @@ public record DeliveryPath(String root, List<Link> links) {
         int longest = childRegistry.all().size() + layout.attachments().size();
         while (links.size() <= longest) {
             if (declared.isPresent()
-                    && (stored.isEmpty() || Declarations.matches(declared.get(), stored.get(), layout))) {
+                    && (stored.isEmpty() || DeclarationMapper.matches(declared.get(), stored.get(), layout))) {
                 links.add(new Link(declared.get().name(), engineConfig.childFilter(declared.get()), true));
                 stream = String.valueOf(declared.get().stream());
             } else if (stored.isPresent()) {

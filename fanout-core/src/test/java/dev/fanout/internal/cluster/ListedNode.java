@@ -7,8 +7,8 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
 import dev.fanout.internal.cluster.Reconciler.Job;
 import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.OutageTracker;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
@@ -33,7 +33,7 @@ final class ListedNode implements Reconciler.Jobs, FanoutListener {
     final List<WorkerRunner> activities = new ArrayList<>();
     final List<String> events = new ArrayList<>();
     final Membership membership;
-    final OutageTracker outageTracker;
+    final DatabaseOutageTracker databaseOutageTracker;
     final Reconciler reconciler;
     final WorkerRunner heartbeat;
     final WorkerRunner reconciling;
@@ -46,15 +46,17 @@ final class ListedNode implements Reconciler.Jobs, FanoutListener {
         this.steps = new HandPlatform(platform);
         this.all = jobs(all);
         membership = new Membership(leases, settings, platform, name, () -> children);
-        outageTracker = outageTracker();
-        reconciler = new Reconciler(leases, membership, this, settings, platform, this, outageTracker, this::soon);
+        databaseOutageTracker = databaseOutageTracker();
+        reconciler =
+                new Reconciler(leases, membership, this, settings, platform, this, databaseOutageTracker, this::soon);
 
-        heartbeat = new WorkerRunner(platform, membership, outageTracker);
-        reconciling = new WorkerRunner(platform, reconciler, outageTracker);
+        heartbeat = new WorkerRunner(platform, membership, databaseOutageTracker);
+        reconciling = new WorkerRunner(platform, reconciler, databaseOutageTracker);
     }
 
-    OutageTracker outageTracker() {
-        return new OutageTracker(platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), this);
+    DatabaseOutageTracker databaseOutageTracker() {
+        return new DatabaseOutageTracker(
+                platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), this);
     }
 
     void start() {
@@ -94,7 +96,7 @@ final class ListedNode implements Reconciler.Jobs, FanoutListener {
     public WorkerRunner begin(Lease lease) {
         running.put(lease.resource(), lease);
         steps.held = () -> blocked;
-        WorkerRunner workerRunner = new WorkerRunner(steps, new Still(lease.resource()), outageTracker());
+        WorkerRunner workerRunner = new WorkerRunner(steps, new Still(lease.resource()), databaseOutageTracker());
         activities.add(workerRunner);
         return workerRunner;
     }

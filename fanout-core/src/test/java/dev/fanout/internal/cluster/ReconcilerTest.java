@@ -202,7 +202,8 @@ class ReconcilerTest {
         ListedNode a = lanes("a");
         a.start();
         platform.pass(Duration.ofSeconds(3));
-        a.outageTracker.failed("lane/0", a.outageTracker.endedOutages(), new StoreUnavailableException("down", null));
+        a.databaseOutageTracker.failed(
+                "lane/0", a.databaseOutageTracker.endedOutages(), new StoreUnavailableException("down", null));
         assertThat(logOfLosingAll(a)).isEmpty();
     }
 

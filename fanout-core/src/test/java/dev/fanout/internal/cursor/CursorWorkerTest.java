@@ -14,13 +14,13 @@ import dev.fanout.internal.cursor.ListedStore.ListedCursors;
 import dev.fanout.internal.cursor.ListedStore.ListedLog;
 import dev.fanout.internal.delivery.ChildHealth;
 import dev.fanout.internal.lag.RecentFailures;
-import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.RecordSource;
 import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.LeaseGuard;
-import dev.fanout.internal.runtime.OutageTracker;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.WorkerRunner;
@@ -296,7 +296,7 @@ class CursorWorkerTest {
                 LEASE,
                 new Attachment(1, "search", "PLAIN", 1, "e", false, delay),
                 AT,
-                new CursorStores<>(store.log(), store.cursors(), store.parked(), null, null, RecordSource.LOG),
+                new CursorStoreAccess<>(store.log(), store.cursors(), store.parked(), null, null, RecordSource.LOG),
                 new ChildRuntime<>(
                         ChildSpec.<Object>named("search").of("assets").projection(projection),
                         ChildFilter.ALL,
@@ -319,7 +319,7 @@ class CursorWorkerTest {
         activity[0] = new WorkerRunner(
                 platform,
                 worker,
-                new OutageTracker(
+                new DatabaseOutageTracker(
                         platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), listener));
         logCache.add(worker);
         activity[0].signal();

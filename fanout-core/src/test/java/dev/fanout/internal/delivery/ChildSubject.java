@@ -31,7 +31,7 @@ public final class ChildSubject implements FailureVerdictTest.Subject {
         long now = platform.nanoTime();
         LogRecord record = record(entity, entity, 1);
         tracker.failed(record, outcome, now);
-        SlabPlan plan = new SlabPlan(List.of(record), Map.of(), Map.of(), any -> false, false);
+        BatchPlan plan = new BatchPlan(List.of(record), Map.of(), Map.of(), any -> false, false);
         boolean isTooQuiet =
                 tracker.entities().size() <= ChildHealth.MAX_POISON_ENTITIES && tracker.rulesOutOutage(now);
         return !tracker.takePoison(plan, now, now, isTooQuiet, false).isEmpty();

@@ -337,7 +337,7 @@ class LogCacheTest {
         }
     }
 
-    private static final class Reader implements LogCache.Reader {
+    private static final class Reader implements LogCache.CacheReader {
 
         private final StreamPartition partition;
         private final long position;

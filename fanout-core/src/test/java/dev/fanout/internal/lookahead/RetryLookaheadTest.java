@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Settings;
 import dev.fanout.internal.cursor.ListedStore;
 import dev.fanout.internal.delivery.Disposition;
-import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
@@ -36,7 +36,7 @@ class RetryLookaheadTest {
             new PartitionReader(
                     AT,
                     SEARCH,
-                    new CursorStores<>(store.log, store.cursors(), store.parked(), null, null, RecordSource.LOG),
+                    new CursorStoreAccess<>(store.log, store.cursors(), store.parked(), null, null, RecordSource.LOG),
                     new LogCache(settings)),
             settings,
             new MemoryBudget(settings));

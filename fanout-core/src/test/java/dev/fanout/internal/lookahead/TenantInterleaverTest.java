@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Payload;
-import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.json.Jackson3Codec;
 import dev.fanout.spi.LogRecord;
 import java.time.Instant;

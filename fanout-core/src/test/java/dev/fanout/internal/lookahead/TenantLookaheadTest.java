@@ -11,7 +11,7 @@ import dev.fanout.internal.cursor.ListedStore;
 import dev.fanout.internal.cursor.ListedStore.ListedLog;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.json.Jackson3Codec;
-import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
@@ -42,7 +42,7 @@ class TenantLookaheadTest {
             new PartitionReader(
                     AT,
                     SEARCH,
-                    new CursorStores<>(log, store.cursors(), store.parked(), null, null, RecordSource.LOG),
+                    new CursorStoreAccess<>(log, store.cursors(), store.parked(), null, null, RecordSource.LOG),
                     logCache),
             settings,
             new MemoryBudget(settings),

@@ -49,19 +49,19 @@ class PollSchedulerTest {
         fallAsleep();
 
         assertThat(lane.held).isFalse();
-        assertThat(relay.state()).isEqualTo(PollScheduler.State.ASLEEP);
+        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.ASLEEP);
     }
 
     @Test
     void a_transaction_that_saw_it_awake_and_runs_on_keeps_it_drowsy() {
         lane.free = true;
         relay.afterEmptyPoll(NOTHING_RUNS, LATE, false);
-        assertThat(relay.state()).isEqualTo(PollScheduler.State.DROWSY);
+        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.DROWSY);
 
         relay.afterEmptyPoll(new Publication(List.of(), Lane.HORIZON - 1, 0), LATE, false);
-        assertThat(relay.state()).isEqualTo(PollScheduler.State.DROWSY);
+        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.DROWSY);
         relay.afterEmptyPoll(new Publication(List.of(), Lane.HORIZON, 0), LATE, false);
-        assertThat(relay.state()).isEqualTo(PollScheduler.State.ASLEEP);
+        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.ASLEEP);
     }
 
     @Test
@@ -70,7 +70,7 @@ class PollSchedulerTest {
             relay.afterEmptyPoll(NOTHING_RUNS, LATE, false);
         }
 
-        assertThat(relay.state()).isEqualTo(PollScheduler.State.AWAKE);
+        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.AWAKE);
         assertThat(relay.afterEmptyPoll(NOTHING_RUNS, LATE, false))
                 .isEqualTo(NextStep.after(Settings.defaults().pollInterval()));
     }
@@ -81,7 +81,7 @@ class PollSchedulerTest {
 
         relay.afterRows(1, false, 2 * LATE);
 
-        assertThat(relay.state()).isEqualTo(PollScheduler.State.ASLEEP);
+        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.ASLEEP);
         assertThat(lane.held).isFalse();
     }
 
@@ -92,7 +92,7 @@ class PollSchedulerTest {
         relay.afterRows(1, false, 2 * LATE);
         relay.afterRows(1, false, 2 * LATE + Duration.ofMillis(10).toNanos());
 
-        assertThat(relay.state()).isEqualTo(PollScheduler.State.AWAKE);
+        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.AWAKE);
         assertThat(lane.held).isTrue();
     }
 
@@ -102,7 +102,7 @@ class PollSchedulerTest {
 
         NextStep nextStep = relay.afterRows(PollScheduler.BUSY_ROWS, false, 2 * LATE);
 
-        assertThat(relay.state()).isEqualTo(PollScheduler.State.AWAKE);
+        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.AWAKE);
         assertThat(nextStep).isEqualTo(NextStep.after(PollScheduler.BUSY_PAUSE));
     }
 
@@ -111,7 +111,7 @@ class PollSchedulerTest {
         fallAsleep();
 
         assertThat(relay.afterRows(4, true, 2 * LATE)).isEqualTo(NextStep.NOW);
-        assertThat(relay.state()).isEqualTo(PollScheduler.State.AWAKE);
+        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.AWAKE);
     }
 
     @Test
@@ -122,13 +122,13 @@ class PollSchedulerTest {
         Publication oneRuns = new Publication(List.of(), 1, 0);
         assertThat(relay.afterEmptyPoll(oneRuns, LATE, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
         assertThat(relay.afterEmptyPoll(NOTHING_RUNS, LATE, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
-        assertThat(relay.state()).isEqualTo(PollScheduler.State.ASLEEP);
+        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.ASLEEP);
         assertThat(relay.afterEmptyPoll(NOTHING_RUNS, LATE, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
     }
 
     private void fallAsleep() {
         lane.free = true;
-        while (relay.state() != PollScheduler.State.ASLEEP) {
+        while (relay.pollState() != PollScheduler.PollState.ASLEEP) {
             relay.afterEmptyPoll(NOTHING_RUNS, LATE, false);
         }
     }

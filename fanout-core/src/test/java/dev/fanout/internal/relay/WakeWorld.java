@@ -74,7 +74,7 @@ final class WakeWorld implements Interleavings.World, Wakes {
     @Override
     public String key() {
         return Arrays.toString(appends) + Arrays.toString(transactions) + Arrays.toString(published)
-                + pollScheduler.state() + nextTransaction + "/" + horizon + "/" + drawnBefore + wanted + held
+                + pollScheduler.pollState() + nextTransaction + "/" + horizon + "/" + drawnBefore + wanted + held
                 + deadNodeHolds + signal + (now > lastRows) + look + rows;
     }
 
@@ -99,7 +99,7 @@ final class WakeWorld implements Interleavings.World, Wakes {
                 now += LONG.toNanos();
                 decide();
             });
-        } else if (pollScheduler.state() != PollScheduler.State.ASLEEP || signal) {
+        } else if (pollScheduler.pollState() != PollScheduler.PollState.ASLEEP || signal) {
             moves.add(this::look);
         }
         return moves;
@@ -165,7 +165,7 @@ final class WakeWorld implements Interleavings.World, Wakes {
 
     @Override
     public Optional<String> violation() {
-        boolean sleeps = pollScheduler.state() == PollScheduler.State.ASLEEP && look == null && !signal;
+        boolean sleeps = pollScheduler.pollState() == PollScheduler.PollState.ASLEEP && look == null && !signal;
         for (int i = 0; i < appends.length; i++) {
             if (sleeps && appends[i] == Phase.COMMITTED && !published[i]) {
                 return Optional.of("asleep with a row of append " + i + " committed, and no signal");

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Timeout;
 class WorkerRunnerTest {
 
     private final TestPlatform platform = new TestPlatform();
-    private final OutageTracker outageTracker = outageTracker(platform);
+    private final DatabaseOutageTracker databaseOutageTracker = databaseOutageTracker(platform);
     private final Counting worker = new Counting();
-    private final WorkerRunner workerRunner = new WorkerRunner(platform, worker, outageTracker);
+    private final WorkerRunner workerRunner = new WorkerRunner(platform, worker, databaseOutageTracker);
 
     @Test
     void nothing_runs_before_the_first_signal() {
@@ -184,7 +184,7 @@ class WorkerRunnerTest {
     @Test
     void a_step_that_may_not_act_says_nothing_of_the_store() {
         List<String> heard = new ArrayList<>();
-        OutageTracker told = new OutageTracker(
+        DatabaseOutageTracker told = new DatabaseOutageTracker(
                 platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), new FanoutListener() {
                     @Override
                     public void storeUnavailable(Throwable cause) {
@@ -213,7 +213,7 @@ class WorkerRunnerTest {
     @Test
     void a_worker_whose_activity_has_stopped_does_not_keep_an_outage_up() {
         List<String> heard = new ArrayList<>();
-        OutageTracker told = new OutageTracker(
+        DatabaseOutageTracker told = new DatabaseOutageTracker(
                 platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), new FanoutListener() {
                     @Override
                     public void storeAvailable() {
@@ -235,8 +235,8 @@ class WorkerRunnerTest {
         assertThat(heard).containsExactly("available");
     }
 
-    private static OutageTracker outageTracker(Platform platform) {
-        return new OutageTracker(
+    private static DatabaseOutageTracker databaseOutageTracker(Platform platform) {
+        return new DatabaseOutageTracker(
                 platform,
                 new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)),
                 new FanoutListener() {});

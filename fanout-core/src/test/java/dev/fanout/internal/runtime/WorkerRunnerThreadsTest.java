@@ -26,7 +26,7 @@ class WorkerRunnerThreadsTest {
         try (Threads threads = new Threads()) {
             for (int round = 0; round < 200; round++) {
                 Exclusive exclusive = new Exclusive();
-                WorkerRunner busy = new WorkerRunner(threads, exclusive, outageTracker(threads));
+                WorkerRunner busy = new WorkerRunner(threads, exclusive, databaseOutageTracker(threads));
                 signalFromManyThreads(threads, busy, exclusive);
                 busy.stop().get(10, TimeUnit.SECONDS);
                 exclusive.ended = true;
@@ -62,7 +62,7 @@ class WorkerRunnerThreadsTest {
             for (int i = 0; i < 300; i++) {
                 Exclusive one = new Exclusive();
                 one.restless = true;
-                WorkerRunner restless = new WorkerRunner(threads, one, outageTracker(threads));
+                WorkerRunner restless = new WorkerRunner(threads, one, databaseOutageTracker(threads));
                 CompletableFuture<Void> end = new CompletableFuture<>();
                 threads.execute(restless::signal);
                 threads.execute(() -> {
@@ -80,8 +80,8 @@ class WorkerRunnerThreadsTest {
         }
     }
 
-    private static OutageTracker outageTracker(Platform platform) {
-        return new OutageTracker(
+    private static DatabaseOutageTracker databaseOutageTracker(Platform platform) {
+        return new DatabaseOutageTracker(
                 platform,
                 new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)),
                 new FanoutListener() {});

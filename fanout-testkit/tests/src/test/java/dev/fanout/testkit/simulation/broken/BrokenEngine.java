@@ -22,19 +22,19 @@ enum BrokenEngine {
 
     CURSOR_PASSES_PENDING(
             "the cursor passes a record that is not settled",
-            "dev.fanout.internal.delivery.SlabPlan",
+            "dev.fanout.internal.delivery.BatchPlan",
             " && dispositions[settled] != Disposition.PENDING",
             ""),
 
     GATE_OFF_BY_ONE(
             "the last applied version passes the gate again",
-            "dev.fanout.internal.delivery.SlabPlan",
+            "dev.fanout.internal.delivery.BatchPlan",
             "version <= planned",
             "version < planned"),
 
     PARKED_OVERTAKEN(
             "a later event of a parked entity is delivered",
-            "dev.fanout.internal.delivery.SlabPlan",
+            "dev.fanout.internal.delivery.BatchPlan",
             "else if (gate.parked())",
             "else if (false)"),
 
@@ -58,7 +58,7 @@ enum BrokenEngine {
 
     LOSS_UNCOUNTED(
             "records that were removed before their delivery are not counted as lost",
-            "dev.fanout.internal.delivery.SlabPlan",
+            "dev.fanout.internal.delivery.BatchPlan",
             "to() - since - counts.sum()",
             "0"),
 

@@ -12,7 +12,7 @@ import java.time.Duration;
  * <p>The fixed cost of a step, such as an index refresh or a commit on a busy disk, is excluded: smaller batches would
  * not reduce it, and eventually every record would pay it alone. It is estimated from two steps of different sizes.
  */
-public final class SlabSizer {
+public final class BatchSizer {
 
     private static final long TARGET_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -30,7 +30,7 @@ public final class SlabSizer {
     private long fixed;
 
     /** Creates a sizer whose first batch has at most {@code first} records. */
-    public SlabSizer(MemoryBudget memoryBudget, int first) {
+    public BatchSizer(MemoryBudget memoryBudget, int first) {
         this.memoryBudget = memoryBudget;
         this.records = Math.min(first, memoryBudget.slabRecords());
         this.bytes = memoryBudget.slabBytes();

@@ -5,7 +5,7 @@ import static dev.fanout.internal.cursor.Records.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Outcome;
-import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.runtime.Randomly;
 import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Counts;
@@ -19,12 +19,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-class SlabPlanTest {
+class BatchPlanTest {
 
     @Test
     void what_overtakes_is_settled_ahead_and_moves_the_cursor_no_further_than_the_slab() {
         List<LogRecord> records = List.of(record(0, 1, 1), record(1, 1, 2), record(2, 2, 1), record(9, 3, 1));
-        SlabPlan plan = new SlabPlan(records, 2, Map.of(), Map.of(), record -> false, false);
+        BatchPlan plan = new BatchPlan(records, 2, Map.of(), Map.of(), record -> false, false);
         List<Outcome> applied = List.of(Outcome.applied(), Outcome.applied());
         plan.settle(plan.due().subList(2, 4), applied);
         assertThat(plan.to()).isZero();
@@ -37,7 +37,7 @@ class SlabPlanTest {
 
     @Test
     void what_all_was_applied_moves_the_cursor_to_the_end() {
-        SlabPlan plan =
+        BatchPlan plan =
                 plan(List.of(record(7, 1, 1), record(8, 2, 4), record(9, 1, 2)), Map.of(2L, new Gate(3, false)));
         plan.settle(plan.due(), applied(3));
 
@@ -50,7 +50,7 @@ class SlabPlanTest {
 
     @Test
     void an_event_at_or_below_the_gate_is_not_delivered_and_counted() {
-        SlabPlan plan = plan(
+        BatchPlan plan = plan(
                 List.of(record(0, 1, 4), record(1, 1, 5), record(2, 1, 6), record(3, 1, 6)),
                 Map.of(1L, new Gate(5, false)));
         plan.settle(plan.due(), applied(1));
@@ -61,7 +61,7 @@ class SlabPlanTest {
 
     @Test
     void a_slab_of_only_gated_records_is_passed_without_a_delivery() {
-        SlabPlan plan = plan(List.of(record(0, 1, 1), record(1, 1, 2)), Map.of(1L, new Gate(2, false)));
+        BatchPlan plan = plan(List.of(record(0, 1, 1), record(1, 1, 2)), Map.of(1L, new Gate(2, false)));
 
         assertThat(plan.due()).isEmpty();
         assertThat(plan.needsCheckpoint(0)).isTrue();
@@ -72,7 +72,7 @@ class SlabPlanTest {
 
     @Test
     void what_was_acknowledged_before_a_refusal_is_kept_with_the_gated_between() {
-        SlabPlan plan = plan(
+        BatchPlan plan = plan(
                 List.of(record(0, 1, 1), record(1, 2, 1), record(2, 3, 1), record(3, 4, 1)),
                 Map.of(2L, new Gate(1, false)));
         plan.settle(plan.due(), List.of(Outcome.applied(), Outcome.retry(Duration.ofSeconds(1)), Outcome.applied()));
@@ -85,7 +85,7 @@ class SlabPlanTest {
 
     @Test
     void a_skipped_event_is_acknowledged_and_moves_the_gate() {
-        SlabPlan plan = plan(List.of(record(0, 1, 1)), Map.of());
+        BatchPlan plan = plan(List.of(record(0, 1, 1)), Map.of());
         plan.settle(plan.due(), List.of(Outcome.skip("not ours")));
 
         assertThat(plan.counts(0)).isEqualTo(new Counts(0, 0, 1, 0, 0, 0, 0));
@@ -94,19 +94,19 @@ class SlabPlanTest {
 
     @Test
     void records_missing_before_the_slab_are_counted_as_lost_even_if_the_first_is_refused() {
-        SlabPlan refused = plan(List.of(record(10, 1, 1)), Map.of());
+        BatchPlan refused = plan(List.of(record(10, 1, 1)), Map.of());
         refused.settle(refused.due(), List.of(Outcome.failed(new IllegalStateException("no"))));
         assertThat(refused.to()).isEqualTo(10);
         assertThat(refused.counts(3)).isEqualTo(new Counts(0, 0, 0, 0, 0, 0, 7));
 
-        SlabPlan plan = plan(List.of(record(10, 1, 1)), Map.of());
+        BatchPlan plan = plan(List.of(record(10, 1, 1)), Map.of());
         plan.settle(plan.due(), applied(1));
         assertThat(plan.counts(3)).isEqualTo(new Counts(1, 0, 0, 0, 0, 0, 7));
     }
 
     @Test
     void outcomes_beyond_the_events_change_nothing() {
-        SlabPlan plan = plan(List.of(record(0, 1, 1)), Map.of());
+        BatchPlan plan = plan(List.of(record(0, 1, 1)), Map.of());
         plan.settle(plan.due(), applied(9));
 
         assertThat(plan.counts(0)).isEqualTo(new Counts(1, 0, 0, 0, 0, 0, 0));
@@ -114,7 +114,7 @@ class SlabPlanTest {
 
     @Test
     void nothing_is_left_of_a_delivery_that_was_rolled_back() {
-        SlabPlan plan = plan(List.of(record(6, 1, 1)), Map.of());
+        BatchPlan plan = plan(List.of(record(6, 1, 1)), Map.of());
         plan.settle(plan.due(), applied(1));
         plan.unsettle(plan.due());
 
@@ -126,7 +126,7 @@ class SlabPlanTest {
 
     @Test
     void an_entity_that_is_held_stops_the_cursor_and_no_other_entity() {
-        SlabPlan plan = new SlabPlan(
+        BatchPlan plan = new BatchPlan(
                 List.of(record(0, 1, 1), record(1, 2, 1), record(2, 1, 2), record(3, 3, 1)),
                 Map.of(),
                 Map.of(),
@@ -141,7 +141,7 @@ class SlabPlanTest {
 
     @Test
     void what_was_settled_ahead_is_not_delivered_again_and_counted_as_what_it_was() {
-        SlabPlan plan = new SlabPlan(
+        BatchPlan plan = new BatchPlan(
                 List.of(record(0, 1, 1), record(1, 2, 1), record(2, 3, 1)),
                 Map.of(1L, Disposition.APPLIED, 2L, Disposition.FILTERED),
                 Map.of(2L, new Gate(1, false)),
@@ -156,7 +156,8 @@ class SlabPlanTest {
 
     @Test
     void events_of_a_parked_entity_queue_up_and_the_cursor_passes_them() {
-        SlabPlan plan = plan(List.of(record(0, 1, 2), record(1, 1, 3), record(2, 2, 1)), Map.of(1L, new Gate(1, true)));
+        BatchPlan plan =
+                plan(List.of(record(0, 1, 2), record(1, 1, 3), record(2, 2, 1)), Map.of(1L, new Gate(1, true)));
         plan.settle(plan.due(), applied(1));
 
         assertThat(plan.newlyParked()).containsExactly(new Aside(1, 2, 0, false), new Aside(1, 3, 1, false));
@@ -167,7 +168,7 @@ class SlabPlanTest {
 
     @Test
     void parking_an_entity_sets_aside_all_of_it_that_is_not_settled() {
-        SlabPlan plan = plan(List.of(record(0, 1, 1), record(1, 2, 1), record(2, 1, 2)), Map.of());
+        BatchPlan plan = plan(List.of(record(0, 1, 1), record(1, 2, 1), record(2, 1, 2)), Map.of());
         plan.settle(plan.due().subList(1, 2), applied(1));
         plan.park(1);
 
@@ -181,7 +182,7 @@ class SlabPlanTest {
 
     @Test
     void only_the_newest_of_an_entity_is_delivered_where_only_that_matters_and_the_others_count_as_gated() {
-        SlabPlan plan = new SlabPlan(
+        BatchPlan plan = new BatchPlan(
                 List.of(record(0, 1, 1), record(1, 2, 1), record(2, 1, 2), record(3, 1, 3)),
                 Map.of(),
                 Map.of(),
@@ -201,7 +202,7 @@ class SlabPlanTest {
     @Test
     void a_step_that_only_passes_filtered_records_names_the_last_of_them_to_be_held_against_the_log() {
         List<LogRecord> records = List.of(record(4, 1, 1), record(5, 2, 1), record(6, 3, 1));
-        SlabPlan plan = new SlabPlan(
+        BatchPlan plan = new BatchPlan(
                 records,
                 Map.of(4L, Disposition.FILTERED, 5L, Disposition.FILTERED),
                 Map.of(),
@@ -232,8 +233,8 @@ class SlabPlanTest {
         for (int change : changes) {
             records.add(record(from + hole + records.size(), change % 3, 1 + change / 3));
         }
-        SlabPlan plan = new SlabPlan(records, Map.of(), gates, record -> record.entityNo() == held, false);
-        plan.settle(plan.due(), answers.stream().map(SlabPlanTest::outcome).toList());
+        BatchPlan plan = new BatchPlan(records, Map.of(), gates, record -> record.entityNo() == held, false);
+        plan.settle(plan.due(), answers.stream().map(BatchPlanTest::outcome).toList());
 
         Counts counts = plan.counts(from);
         assertThat(counts.sum()).isEqualTo(plan.to() - from);
@@ -250,11 +251,11 @@ class SlabPlanTest {
         assertThat(plan.due()).noneMatch(due -> due.entityNo() == held || due.entityNo() == parked);
     }
 
-    private static SlabPlan plan(List<LogRecord> records, Map<Long, Gate> gates) {
-        return new SlabPlan(records, Map.of(), gates, record -> false, false);
+    private static BatchPlan plan(List<LogRecord> records, Map<Long, Gate> gates) {
+        return new BatchPlan(records, Map.of(), gates, record -> false, false);
     }
 
-    private static List<Long> versions(SlabPlan plan) {
+    private static List<Long> versions(BatchPlan plan) {
         return plan.due().stream().map(due -> due.event().version()).toList();
     }
 

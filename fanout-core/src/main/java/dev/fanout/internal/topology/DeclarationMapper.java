@@ -12,9 +12,9 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /** Converts a process's declarations to the form that the store SPI takes. */
-public final class Declarations {
+public final class DeclarationMapper {
 
-    private Declarations() {}
+    private DeclarationMapper() {}
 
     public static <T> Declaration declaration(EngineConfig<T> engineConfig, Platform platform) {
         List<Declaration.Child> children = engineConfig.children().stream()

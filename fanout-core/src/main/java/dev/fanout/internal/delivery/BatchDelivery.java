@@ -3,8 +3,8 @@ package dev.fanout.internal.delivery;
 
 import dev.fanout.Event;
 import dev.fanout.Outcome;
-import dev.fanout.internal.delivery.SlabPlan.Due;
-import dev.fanout.internal.log.CursorStores;
+import dev.fanout.internal.delivery.BatchPlan.Due;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.spi.Platform;
@@ -15,7 +15,7 @@ import java.util.List;
  *
  * @param <T> the transaction handle of the store
  */
-public interface Delivery<T> {
+public interface BatchDelivery<T> {
 
     /**
      * Delivers events, and settles the acknowledged ones in the plan.
@@ -25,7 +25,7 @@ public interface Delivery<T> {
      * @return the events of each call, with its result
      * @throws Exception if a checkpoint could not be written; no part of it is then stored
      */
-    List<CallResult> deliver(SlabPlan plan, List<Due> events, Checkpointer checkpointer) throws Exception;
+    List<CallResult> deliver(BatchPlan plan, List<Due> events, Checkpointer checkpointer) throws Exception;
 
     /**
      * Does a bounded amount of background work between the cursor's steps.
@@ -40,11 +40,11 @@ public interface Delivery<T> {
     /** Creates, for each partition, a delivery that needs access to the cursor's state. */
     interface Factory {
 
-        <T> Delivery<T> make(
+        <T> BatchDelivery<T> make(
                 ChildFilter childFilter,
                 ProjectionInvoker projectionInvoker,
                 CursorState<T> cursorState,
-                CursorStores<T> cursorStores,
+                CursorStoreAccess<T> cursorStoreAccess,
                 Platform platform);
     }
 
@@ -55,7 +55,7 @@ public interface Delivery<T> {
      * Returns the delivery for a child stream. It acknowledges every event, because the checkpoint itself publishes
      * them.
      */
-    static <T> Delivery<T> forward() {
+    static <T> BatchDelivery<T> forward() {
         return (plan, events, checkpointer) -> {
             DeliveryResult deliveryResult = new DeliveryResult(
                     events.stream().map(event -> Outcome.applied()).toList(), false);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
+import dev.fanout.internal.delivery.BatchPlan;
 import dev.fanout.internal.delivery.Checkpointer;
 import dev.fanout.internal.delivery.CursorState;
-import dev.fanout.internal.delivery.SlabPlan;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
@@ -17,9 +17,9 @@ import java.util.function.BiConsumer;
  *
  * @param <T> the transaction handle of the store
  */
-final class SlabCheckpointer<T> implements Checkpointer {
+final class BatchCheckpointer<T> implements Checkpointer {
 
-    private final SlabPlan plan;
+    private final BatchPlan plan;
     private final CursorState<T> cursorState;
     private final ChildRuntime<T> childRuntime;
     private final BiConsumer<Advance, List<LogRecord>> onCheckpoint;
@@ -31,8 +31,8 @@ final class SlabCheckpointer<T> implements Checkpointer {
      * @param onCheckpoint receives each committed checkpoint and the records that it acknowledged
      * @param parkedBefore how many of the expired records before the batch are parked
      */
-    SlabCheckpointer(
-            SlabPlan plan,
+    BatchCheckpointer(
+            BatchPlan plan,
             CursorState<T> cursorState,
             ChildRuntime<T> childRuntime,
             BiConsumer<Advance, List<LogRecord>> onCheckpoint,

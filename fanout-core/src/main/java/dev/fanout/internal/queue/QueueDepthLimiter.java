@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Partitions enqueue concurrently without coordination: each takes its share of the free capacity, writes, and counts
  * again.
  */
-final class DepthQuota {
+final class QueueDepthLimiter {
 
     private final Queues queues;
     private final int partitions;
@@ -25,7 +25,7 @@ final class DepthQuota {
     /** The remaining quota, and the limit that it was computed for. */
     private record Remaining(int left, int limit) {}
 
-    DepthQuota(Queues queues, int partitions) {
+    QueueDepthLimiter(Queues queues, int partitions) {
         this.queues = queues;
         this.partitions = partitions;
     }

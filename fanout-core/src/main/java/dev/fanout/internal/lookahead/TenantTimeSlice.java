@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lookahead;
 
-import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.Iterator;
@@ -17,7 +17,7 @@ import java.util.function.UnaryOperator;
  * least two calls, and until the displaced tenant has been served. A slice lasts at least as long as the overhead of a
  * step, so that overhead does not dominate the child's time.
  */
-public final class TimeSlice implements Iterator<List<Due>> {
+public final class TenantTimeSlice implements Iterator<List<Due>> {
 
     /**
      * Target duration of a slice. It bounds the wait of a shutdown, and of new events that the lookahead cannot see.
@@ -49,7 +49,7 @@ public final class TimeSlice implements Iterator<List<Due>> {
      * @param mergeArrivals merges new arrivals into the remaining events. Returns the same list if there are none, and an
      *     empty list to end the slice
      */
-    public TimeSlice(
+    public TenantTimeSlice(
             List<Due> due,
             CallSizer callSizer,
             long overheadNanos,

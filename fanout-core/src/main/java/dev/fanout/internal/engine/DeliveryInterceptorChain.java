@@ -8,7 +8,7 @@ import dev.fanout.FanoutInterceptor.Delivery;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.internal.append.Interceptors;
+import dev.fanout.internal.append.AppendInterceptorChain;
 import dev.fanout.internal.topology.ProjectionGeneration;
 import java.util.List;
 import java.util.Objects;
@@ -17,32 +17,36 @@ import java.util.Objects;
  * Wraps the user code of one child in the interceptors. Without interceptors, every method returns its argument. The
  * wrappers serve deliveries only: they hide {@code reset} and any other interface of the projection.
  */
-public final class InterceptedCalls {
+public final class DeliveryInterceptorChain {
 
     private static final ClassValue<Boolean> PLAIN_BATCHES = overrides(Projection.class, List.class);
     private static final ClassValue<Boolean> TRANSACTIONAL_BATCHES =
             overrides(TransactionalProjection.class, List.class, Object.class);
 
-    private final Interceptors interceptors;
+    private final AppendInterceptorChain appendInterceptorChain;
     private final String child;
     private final String source;
     private final boolean fromHistory;
 
-    private record Call(String child, String source, List<Event> events, boolean fromHistory) implements Delivery {}
+    private record InterceptedDelivery(String child, String source, List<Event> events, boolean fromHistory)
+            implements Delivery {}
 
-    private InterceptedCalls(Interceptors interceptors, String child, String source, boolean fromHistory) {
-        this.interceptors = interceptors;
+    private DeliveryInterceptorChain(
+            AppendInterceptorChain appendInterceptorChain, String child, String source, boolean fromHistory) {
+        this.appendInterceptorChain = appendInterceptorChain;
         this.child = child;
         this.source = source;
         this.fromHistory = fromHistory;
     }
 
     /** Returns a spec that holds the intercepted projection of a child, and none of its options. */
-    static <T> ChildSpec<T> child(Interceptors interceptors, ChildSpec<T> spec, boolean fromHistory) {
-        if (interceptors.isEmpty() || ProjectionGeneration.projectionOf(spec) == null) {
+    static <T> ChildSpec<T> child(
+            AppendInterceptorChain appendInterceptorChain, ChildSpec<T> spec, boolean fromHistory) {
+        if (appendInterceptorChain.isEmpty() || ProjectionGeneration.projectionOf(spec) == null) {
             return spec;
         }
-        var calls = new InterceptedCalls(interceptors, spec.name(), String.valueOf(spec.stream()), fromHistory);
+        var calls = new DeliveryInterceptorChain(
+                appendInterceptorChain, spec.name(), String.valueOf(spec.stream()), fromHistory);
         ChildSpec<T> named = ChildSpec.named(spec.name());
         Projection plain = spec.projection();
         return plain != null
@@ -50,14 +54,16 @@ public final class InterceptedCalls {
                 : named.transactional(calls.wrap(Objects.requireNonNull(spec.transactional())));
     }
 
-    public static ConsumerSpec consumer(Interceptors interceptors, String queue, ConsumerSpec spec) {
-        if (interceptors.isEmpty()) {
+    public static ConsumerSpec consumer(
+            AppendInterceptorChain appendInterceptorChain, String queue, ConsumerSpec spec) {
+        if (appendInterceptorChain.isEmpty()) {
             return spec;
         }
-        var calls = new InterceptedCalls(interceptors, queue, queue, false);
+        var calls = new DeliveryInterceptorChain(appendInterceptorChain, queue, queue, false);
         ConsumerSpec.Handler target = spec.handler();
         return new ConsumerSpec(
-                item -> interceptors.deliver(calls.call(List.of(item.event())), () -> target.handle(item), List::of),
+                item -> appendInterceptorChain.deliver(
+                        calls.call(List.of(item.event())), () -> target.handle(item), List::of),
                 spec.concurrency(),
                 spec.lease(),
                 spec.tenant(),
@@ -68,13 +74,13 @@ public final class InterceptedCalls {
         return new Projection() {
             @Override
             public Outcome apply(Event event) throws Exception {
-                return interceptors.deliver(call(List.of(event)), () -> target.apply(event), List::of);
+                return appendInterceptorChain.deliver(call(List.of(event)), () -> target.apply(event), List::of);
             }
 
             @Override
             public List<Outcome> apply(List<Event> batch) throws Exception {
                 return PLAIN_BATCHES.get(classOf(target))
-                        ? interceptors.deliver(call(batch), () -> target.apply(batch), List::copyOf)
+                        ? appendInterceptorChain.deliver(call(batch), () -> target.apply(batch), List::copyOf)
                         : Projection.super.apply(batch);
             }
         };
@@ -84,20 +90,20 @@ public final class InterceptedCalls {
         return new TransactionalProjection<>() {
             @Override
             public Outcome apply(Event event, T tx) throws Exception {
-                return interceptors.deliver(call(List.of(event)), () -> target.apply(event, tx), List::of);
+                return appendInterceptorChain.deliver(call(List.of(event)), () -> target.apply(event, tx), List::of);
             }
 
             @Override
             public List<Outcome> apply(List<Event> batch, T tx) throws Exception {
                 return TRANSACTIONAL_BATCHES.get(classOf(target))
-                        ? interceptors.deliver(call(batch), () -> target.apply(batch, tx), List::copyOf)
+                        ? appendInterceptorChain.deliver(call(batch), () -> target.apply(batch, tx), List::copyOf)
                         : TransactionalProjection.super.apply(batch, tx);
             }
         };
     }
 
     private Delivery call(List<Event> events) {
-        return new Call(child, source, List.copyOf(events), fromHistory);
+        return new InterceptedDelivery(child, source, List.copyOf(events), fromHistory);
     }
 
     private static Class<?> classOf(Object projection) {

@@ -3,12 +3,12 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Settings;
+import dev.fanout.internal.delivery.BatchPlan;
+import dev.fanout.internal.delivery.BatchPlan.Due;
+import dev.fanout.internal.delivery.BatchSizer;
 import dev.fanout.internal.delivery.ChildHealth;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.RetryTracker;
-import dev.fanout.internal.delivery.SlabPlan;
-import dev.fanout.internal.delivery.SlabPlan.Due;
-import dev.fanout.internal.delivery.SlabSizer;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
 import dev.fanout.internal.log.RecordSource;
@@ -29,7 +29,7 @@ import java.util.Optional;
  * TenantLookahead}). This costs nothing for an application without tenants or for a fast child. If entities in retry
  * backoff fill the batch, it adds events of other entities ({@link RetryLookahead}).
  */
-final class SlabSelector {
+final class BatchSelector {
 
     /** Preferred minimum of records per time slice. Fewer are not worth a step if the filter rejects most of them. */
     private static final int MIN_SELECTION = 512;
@@ -39,7 +39,7 @@ final class SlabSelector {
 
     private final PartitionReader partitionReader;
     private final Settings settings;
-    private final SlabSizer slabSizer;
+    private final BatchSizer batchSizer;
     private final TenantLookahead tenantLookahead;
     private final RetryLookahead retryLookahead;
     private final Platform platform;
@@ -54,17 +54,17 @@ final class SlabSelector {
     /** Not part of the {@link Selection}, because a failed read returns none. */
     private boolean usedLookahead;
 
-    SlabSelector(
+    BatchSelector(
             PartitionReader partitionReader,
             TenantLookahead tenantLookahead,
             Settings settings,
             MemoryBudget memoryBudget,
-            SlabSizer slabSizer,
+            BatchSizer batchSizer,
             Platform platform,
             int concurrency) {
         this.partitionReader = partitionReader;
         this.settings = settings;
-        this.slabSizer = slabSizer;
+        this.batchSizer = batchSizer;
         this.platform = platform;
         this.concurrency = concurrency;
         this.tenantLookahead = tenantLookahead;
@@ -122,7 +122,7 @@ final class SlabSelector {
                 failing.entities(),
                 failing.inBackoff(platform.nanoTime()),
                 cursorState.ahead(),
-                slabSizer.records());
+                batchSizer.records());
         if (others.isEmpty()) {
             return selection.blocked(retryLookahead.dueIn());
         }
@@ -141,7 +141,7 @@ final class SlabSelector {
      * look ahead for other entities. A new generation uses a limit of one entity: it can wait, and must not go live by
      * parking events that an outage rejected.
      */
-    boolean isTooQuiet(SlabPlan plan, RetryTracker failing, boolean isNewGeneration) {
+    boolean isTooQuiet(BatchPlan plan, RetryTracker failing, boolean isNewGeneration) {
         int few = isNewGeneration ? 1 : ChildHealth.MAX_POISON_ENTITIES;
         return failing.entities().size() <= few
                 && plan.due().stream().map(Due::entityNo).distinct().count() <= few
@@ -150,11 +150,11 @@ final class SlabSelector {
 
     private Selection slab(long position) {
         buffer = List.of();
-        Log.Slab slab = partitionReader.read(position, slabSizer.records(), slabSizer.bytes());
+        Log.Slab slab = partitionReader.read(position, batchSizer.records(), batchSizer.bytes());
         hasTenants = hasTenants
                 || slab.records().stream()
                         .anyMatch(one -> !one.event().entity().tenant().equals(EntityRef.DEFAULT_TENANT));
-        if (concurrency > 1 && slab.records().size() >= slabSizer.records()) {
+        if (concurrency > 1 && slab.records().size() >= batchSizer.records()) {
             prefetch(slab.records());
         }
         return new Selection(slab.records(), slab.records().size(), slab.dueIn(), Lookahead.NONE);
@@ -168,14 +168,14 @@ final class SlabSelector {
         long next = slab.get(slab.size() - 1).position() + 1;
         // The next batch may be twice as large.
         partitionReader.prefetch(
-                next, Math.min(2 * slabSizer.records(), settings.slabRecords()), slabSizer.bytes(), platform);
+                next, Math.min(2 * batchSizer.records(), settings.slabRecords()), batchSizer.bytes(), platform);
     }
 
     private Selection withTenantLookahead(long position, CursorState<?> cursorState) {
         int wanted = Math.min(Math.max(4 * lastTaken, MIN_SELECTION), Math.max(1, settings.slabRecords() / 2));
         List<LogRecord> slab = buffered(position);
         if (slab.size() < wanted) {
-            Log.Slab read = partitionReader.read(position, Math.max(wanted, slabSizer.records()), slabSizer.bytes());
+            Log.Slab read = partitionReader.read(position, Math.max(wanted, batchSizer.records()), batchSizer.bytes());
             slab = read.records();
             buffer = slab;
             if (slab.isEmpty()) {
@@ -192,7 +192,7 @@ final class SlabSelector {
     /** Records that a step took {@code nanos} in total. */
     void took(Selection selection, DeliveryAttempt<?> deliveryAttempt, long nanos) {
         lastTaken = deliveryAttempt.deliveredCount();
-        slabSizer.took(selection.lookahead() == Lookahead.NONE ? selection.slab() : lastTaken, nanos);
+        batchSizer.took(selection.lookahead() == Lookahead.NONE ? selection.slab() : lastTaken, nanos);
         if (lastTaken > 0) {
             nanosPerEvent = deliveryAttempt.deliveryNanos() / lastTaken;
         }

@@ -16,17 +16,17 @@ import java.util.function.Supplier;
  * @param source what {@code log} reads
  * @param <T> the transaction handle of the store
  */
-public record CursorStores<T>(
+public record CursorStoreAccess<T>(
         Log log, Cursors<T> cursors, Parked parked, Queues queues, Supplier<Instant> clock, RecordSource source) {
 
     /** Returns the stores for reading the published log with the stored cursors. */
-    public static <T> CursorStores<T> of(Store<T> store) {
-        return new CursorStores<>(
+    public static <T> CursorStoreAccess<T> of(Store<T> store) {
+        return new CursorStoreAccess<>(
                 store.log(), store.cursors(), store.parked(), store.queues(), store.retention()::now, RecordSource.LOG);
     }
 
     /** Returns a copy that reads a sequential source, such as the history, in place of the log. */
-    public CursorStores<T> paged(Log pages, Cursors<T> pagedCursors) {
-        return new CursorStores<>(pages, pagedCursors, parked, queues, clock, RecordSource.HISTORY);
+    public CursorStoreAccess<T> paged(Log pages, Cursors<T> pagedCursors) {
+        return new CursorStoreAccess<>(pages, pagedCursors, parked, queues, clock, RecordSource.HISTORY);
     }
 }

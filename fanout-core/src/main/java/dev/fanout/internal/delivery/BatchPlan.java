@@ -24,7 +24,7 @@ import java.util.function.Predicate;
  * delivered, and a record of a parked entity is parked too. The cursor may advance over the settled prefix of the
  * batch. Gates prevent the redelivery of records that are settled beyond it.
  */
-public final class SlabPlan {
+public final class BatchPlan {
 
     /** A record to deliver, with its index in the plan. */
     public record Due(int index, LogRecord record) {
@@ -47,7 +47,7 @@ public final class SlabPlan {
     private Disposition[] written = {};
 
     /** Plans a batch without lookahead. */
-    public SlabPlan(
+    public BatchPlan(
             List<LogRecord> records,
             Map<Long, Disposition> settled,
             Map<Long, Gate> gates,
@@ -66,7 +66,7 @@ public final class SlabPlan {
      * @param deferred selects the records to defer
      * @param latestOnly whether to skip an event that a newer one in the batch supersedes
      */
-    public SlabPlan(
+    public BatchPlan(
             List<LogRecord> records,
             int batchSize,
             Map<Long, Disposition> settled,

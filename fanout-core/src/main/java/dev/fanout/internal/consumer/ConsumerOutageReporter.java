@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
-import dev.fanout.internal.lag.StarvationPublisher;
+import dev.fanout.internal.lag.ConsumerOutagePublisher;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
@@ -10,15 +10,15 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /** Logs, and publishes to the status, that nothing succeeds in one consumer. For use by one thread at a time. */
-final class StarvationReporter {
+final class ConsumerOutageReporter {
 
-    private static final SafeLogger LOG = SafeLogger.of(StarvationReporter.class);
+    private static final SafeLogger LOG = SafeLogger.of(ConsumerOutageReporter.class);
 
     /** Long enough for a {@link UntriedItemProbe} to get past a few dozen poison items without a warning. */
     private static final long WARN_AFTER = Duration.ofSeconds(5).toNanos();
 
     private final String queue;
-    private final StarvationPublisher starvationPublisher;
+    private final ConsumerOutagePublisher consumerOutagePublisher;
     private final long reportAfter;
     private final WarningThrottle warnings;
     private final Platform platform;
@@ -30,14 +30,14 @@ final class StarvationReporter {
     private long checkAt;
     private String cause = "";
 
-    StarvationReporter(
+    ConsumerOutageReporter(
             String queue,
-            StarvationPublisher starvationPublisher,
+            ConsumerOutagePublisher consumerOutagePublisher,
             Duration late,
             WarningThrottle warnings,
             Platform platform) {
         this.queue = queue;
-        this.starvationPublisher = starvationPublisher;
+        this.consumerOutagePublisher = consumerOutagePublisher;
         this.reportAfter = AsyncCalls.nanos(late);
         this.warnings = warnings;
         this.platform = platform;
@@ -89,9 +89,9 @@ final class StarvationReporter {
             }
             if (failing && elapsed >= reportAfter) {
                 reported = true;
-                starvationPublisher.report(queue, Duration.ofNanos(elapsed), cause);
+                consumerOutagePublisher.report(queue, Duration.ofNanos(elapsed), cause);
             } else if (reported) {
-                starvationPublisher.clear(queue);
+                consumerOutagePublisher.clear(queue);
                 reported = false;
             }
         } catch (RuntimeException failure) {
@@ -100,7 +100,7 @@ final class StarvationReporter {
         }
         long now = platform.nanoTime();
         long untilLate = since + reportAfter - now;
-        long refresh = StarvationPublisher.REFRESH.toNanos();
+        long refresh = ConsumerOutagePublisher.REFRESH.toNanos();
         checkAt = now + (untilLate > 0 ? Math.min(untilLate, refresh) : refresh);
     }
 

@@ -19,14 +19,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the registered interceptors around a call, and keeps their failures from changing its result. */
-public final class Interceptors {
+public final class AppendInterceptorChain {
 
-    private static final SafeLogger LOG = SafeLogger.of(Interceptors.class);
+    private static final SafeLogger LOG = SafeLogger.of(AppendInterceptorChain.class);
 
     private final List<FanoutInterceptor> interceptors;
     private final WarningThrottle warnings;
 
-    public Interceptors(List<FanoutInterceptor> interceptors, WarningThrottle warnings) {
+    public AppendInterceptorChain(List<FanoutInterceptor> interceptors, WarningThrottle warnings) {
         this.interceptors = List.copyOf(interceptors);
         this.warnings = warnings;
     }

@@ -3,7 +3,7 @@ package dev.fanout.internal.lookahead;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.internal.delivery.SlabPlan.Due;
+import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.runtime.TestPlatform;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,7 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** A child that takes a millisecond for each event. */
-class TimeSliceTest {
+class TenantTimeSliceTest {
 
     private static final Duration EACH = Duration.ofMillis(1);
     private static final int EACH_TIME = -1;
@@ -26,26 +26,26 @@ class TimeSliceTest {
         for (int i = 0; i < 20; i++) {
             callSizer.took(callSizer.size(), Duration.ofMillis(10).toNanos());
         }
-        assertThat(taken(timeSlice("nnnnnnnnnnaa", Duration.ZERO), 0, "").get(0))
+        assertThat(taken(tenantTimeSlice("nnnnnnnnnnaa", Duration.ZERO), 0, "").get(0))
                 .isEqualTo("ana");
     }
 
     @Test
     void who_comes_is_next_and_then_whoever_was() {
-        List<String> taken = taken(timeSlice("n".repeat(100), Duration.ZERO), 7, "q");
+        List<String> taken = taken(tenantTimeSlice("n".repeat(100), Duration.ZERO), 7, "q");
 
         assertThat(taken.subList(7, 9)).containsExactly("q", "n");
     }
 
     @Test
     void nobody_is_passed_by_newcomers_for_ever() {
-        assertThat(String.join("", taken(timeSlice("n".repeat(100), Duration.ZERO), EACH_TIME, "q")))
+        assertThat(String.join("", taken(tenantTimeSlice("n".repeat(100), Duration.ZERO), EACH_TIME, "q")))
                 .matches("(n+q){10,}n*");
     }
 
     @Test
     void it_ends_where_nothing_can_be_said_of_those_who_came() {
-        TimeSlice timeSlice = new TimeSlice(
+        TenantTimeSlice tenantTimeSlice = new TenantTimeSlice(
                 TenantInterleaver.order(TenantInterleaverTest.slab("nnn"), Set.of()),
                 callSizer,
                 0,
@@ -53,21 +53,22 @@ class TimeSliceTest {
                     throw new IllegalStateException("no database");
                 },
                 platform);
-        timeSlice.next();
+        tenantTimeSlice.next();
 
-        assertThat(timeSlice.hasNext()).isFalse();
+        assertThat(tenantTimeSlice.hasNext()).isFalse();
     }
 
     @Test
     void it_ends_after_a_while_but_not_before_it_was_worth_the_step() {
-        assertThat(taken(timeSlice("n".repeat(500), Duration.ZERO), 0, "")).hasSizeBetween(40, 60);
-        assertThat(taken(timeSlice("n".repeat(500), Duration.ofMillis(99)), 0, ""))
+        assertThat(taken(tenantTimeSlice("n".repeat(500), Duration.ZERO), 0, ""))
+                .hasSizeBetween(40, 60);
+        assertThat(taken(tenantTimeSlice("n".repeat(500), Duration.ofMillis(99)), 0, ""))
                 .hasSizeBetween(90, 110);
     }
 
-    private TimeSlice timeSlice(String tenants, Duration besides) {
+    private TenantTimeSlice tenantTimeSlice(String tenants, Duration besides) {
         List<Due> due = TenantInterleaver.order(TenantInterleaverTest.slab(tenants), Set.of());
-        return new TimeSlice(due, callSizer, besides.toNanos(), this::join, platform);
+        return new TenantTimeSlice(due, callSizer, besides.toNanos(), this::join, platform);
     }
 
     private List<Due> join(List<Due> left) {
@@ -81,11 +82,11 @@ class TimeSliceTest {
     }
 
     /** The tenants of what is handed over, call by call; others come during one of them. */
-    private List<String> taken(TimeSlice timeSlice, int during, String others) {
+    private List<String> taken(TenantTimeSlice tenantTimeSlice, int during, String others) {
         List<String> calls = new ArrayList<>();
-        while (timeSlice.hasNext()) {
+        while (tenantTimeSlice.hasNext()) {
             StringBuilder call = new StringBuilder();
-            timeSlice.next().forEach(one -> call.append(TenantInterleaver.tenant(one)));
+            tenantTimeSlice.next().forEach(one -> call.append(TenantInterleaver.tenant(one)));
             calls.add(call.toString());
             platform.pass(EACH.multipliedBy(call.length()));
             comes = calls.size() == during || during == EACH_TIME ? others : "";

@@ -14,10 +14,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the {@link SlabPlan} of one step by applying the child's filter and the gates to the selected records,
+ * Builds the {@link BatchPlan} of one step by applying the child's filter and the gates to the selected records,
  * including those that arrive during delivery.
  */
-public final class SlabPlanner {
+public final class BatchPlanner {
 
     private final FilterRunner filterRunner;
     private final CursorState<?> cursorState;
@@ -28,7 +28,7 @@ public final class SlabPlanner {
     /** For each entity that this step defers, the first deferred position. */
     private final Map<Long, Long> deferredFrom = new HashMap<>();
 
-    private final SlabPlan plan;
+    private final BatchPlan plan;
     private final boolean fullyFiltered;
     private @Nullable Outcome refusal;
 
@@ -39,7 +39,7 @@ public final class SlabPlanner {
      * @param latestOnly whether to skip an event that a newer one in the batch supersedes
      * @param begun the start of the step, in monotonic nanoseconds
      */
-    public SlabPlanner(
+    public BatchPlanner(
             List<LogRecord> records,
             int slab,
             FilterRunner filterRunner,
@@ -57,11 +57,11 @@ public final class SlabPlanner {
         FilterRunner.FilterResult filtered = filter(records);
         List<LogRecord> seen = filtered.examined();
         this.fullyFiltered = seen.size() == records.size();
-        this.plan = new SlabPlan(seen, slab, settled, gatesOf(seen), this::isDeferred, latestOnly);
+        this.plan = new BatchPlan(seen, slab, settled, gatesOf(seen), this::isDeferred, latestOnly);
         recordFilterFailures(filtered);
     }
 
-    public SlabPlan plan() {
+    public BatchPlan plan() {
         return plan;
     }
 
@@ -127,7 +127,7 @@ public final class SlabPlanner {
 
         Map<Long, Gate> gates = gatesOf(filtered.examined());
         Set<Long> withEarlier =
-                plan.unsettled().stream().map(SlabPlan.Due::entityNo).collect(Collectors.toSet());
+                plan.unsettled().stream().map(BatchPlan.Due::entityNo).collect(Collectors.toSet());
         for (FilterRunner.FilterFailure one : filtered.failures()) {
             long entity = one.record().entityNo();
             // A parked entity is known to fail, so it says nothing about the child's health.

@@ -13,11 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class OutageTrackerTest {
+class DatabaseOutageTrackerTest {
 
     private final List<String> heard = new ArrayList<>();
     private final TestPlatform platform = new TestPlatform();
-    private final OutageTracker outageTracker = new OutageTracker(
+    private final DatabaseOutageTracker databaseOutageTracker = new DatabaseOutageTracker(
             platform, new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5)), new FanoutListener() {
                 @Override
                 public void storeUnavailable(Throwable cause) {
@@ -33,73 +33,74 @@ class OutageTrackerTest {
     @Test
     void an_outage_is_told_once_however_many_workers_meet_it_however_often() {
         for (int attempt = 0; attempt < 5; attempt++) {
-            outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
-            outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
+            databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down());
+            databaseOutageTracker.failed("child/a/0", databaseOutageTracker.endedOutages(), down());
         }
-        outageTracker.succeeded("lane/0");
-        outageTracker.succeeded("child/a/0");
+        databaseOutageTracker.succeeded("lane/0");
+        databaseOutageTracker.succeeded("child/a/0");
 
         assertThat(heard).containsExactly("unavailable", "available");
     }
 
     @Test
     void a_step_that_outlasts_an_outage_and_fails_for_it_begins_no_other() {
-        long before = outageTracker.endedOutages();
-        outageTracker.failed("lane/0", before, down());
-        outageTracker.succeeded("lane/0");
-        outageTracker.failed("child/a/0", before, down());
-        outageTracker.succeeded("child/a/0");
+        long before = databaseOutageTracker.endedOutages();
+        databaseOutageTracker.failed("lane/0", before, down());
+        databaseOutageTracker.succeeded("lane/0");
+        databaseOutageTracker.failed("child/a/0", before, down());
+        databaseOutageTracker.succeeded("child/a/0");
 
         assertThat(heard).containsExactly("unavailable", "available");
     }
 
     @Test
     void a_step_that_began_after_an_outage_and_fails_begins_another() {
-        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
-        outageTracker.succeeded("lane/0");
-        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
+        databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down());
+        databaseOutageTracker.succeeded("lane/0");
+        databaseOutageTracker.failed("child/a/0", databaseOutageTracker.endedOutages(), down());
 
         assertThat(heard).containsExactly("unavailable", "available", "unavailable");
     }
 
     @Test
     void a_worker_that_never_failed_does_not_end_an_outage() {
-        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
-        outageTracker.succeeded("child/a/0");
+        databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down());
+        databaseOutageTracker.succeeded("child/a/0");
 
         assertThat(heard).containsExactly("unavailable");
     }
 
     @Test
     void an_outage_is_over_only_when_every_worker_that_met_it_has_succeeded() {
-        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
-        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
-        outageTracker.succeeded("lane/0");
-        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
+        databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down());
+        databaseOutageTracker.failed("child/a/0", databaseOutageTracker.endedOutages(), down());
+        databaseOutageTracker.succeeded("lane/0");
+        databaseOutageTracker.failed("child/a/0", databaseOutageTracker.endedOutages(), down());
         assertThat(heard).containsExactly("unavailable");
-        outageTracker.succeeded("child/a/0");
+        databaseOutageTracker.succeeded("child/a/0");
 
         assertThat(heard).containsExactly("unavailable", "available");
     }
 
     @Test
     void a_worker_that_has_ended_is_waited_for_no_longer_and_its_end_is_no_news_of_the_store() {
-        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
-        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
-        outageTracker.succeeded("lane/0");
-        outageTracker.ended("child/a/0");
+        databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down());
+        databaseOutageTracker.failed("child/a/0", databaseOutageTracker.endedOutages(), down());
+        databaseOutageTracker.succeeded("lane/0");
+        databaseOutageTracker.ended("child/a/0");
         assertThat(heard).containsExactly("unavailable");
-        outageTracker.succeeded("lane/0");
+        databaseOutageTracker.succeeded("lane/0");
 
         assertThat(heard).containsExactly("unavailable", "available");
     }
 
     @Test
     void a_worker_that_fails_otherwise_meanwhile_does_not_keep_the_outage_up() {
-        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
-        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
-        outageTracker.failed("child/a/0", outageTracker.endedOutages(), new IllegalStateException("a bug"));
-        outageTracker.succeeded("lane/0");
+        databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down());
+        databaseOutageTracker.failed("child/a/0", databaseOutageTracker.endedOutages(), down());
+        databaseOutageTracker.failed(
+                "child/a/0", databaseOutageTracker.endedOutages(), new IllegalStateException("a bug"));
+        databaseOutageTracker.succeeded("lane/0");
 
         assertThat(heard).containsExactly("unavailable", "available");
     }
@@ -107,9 +108,9 @@ class OutageTrackerTest {
     @Test
     void a_silence_that_turns_out_to_be_an_outage_is_one_warning() {
         assertThat(warnings(() -> {
-                    outageTracker.warnSlowStore();
-                    outageTracker.failed("open", outageTracker.endedOutages(), down());
-                    outageTracker.warnSlowStore();
+                    databaseOutageTracker.warnSlowStore();
+                    databaseOutageTracker.failed("open", databaseOutageTracker.endedOutages(), down());
+                    databaseOutageTracker.warnSlowStore();
                 }))
                 .isEqualTo(1);
         assertThat(heard).containsExactly("unavailable");
@@ -118,8 +119,8 @@ class OutageTrackerTest {
     @Test
     void the_next_outage_is_told_again() {
         for (int outage = 0; outage < 2; outage++) {
-            outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
-            outageTracker.succeeded("lane/0");
+            databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down());
+            databaseOutageTracker.succeeded("lane/0");
         }
 
         assertThat(heard).containsExactly("unavailable", "available", "unavailable", "available");
@@ -127,8 +128,9 @@ class OutageTrackerTest {
 
     @Test
     void another_failure_is_not_an_outage_of_the_store() {
-        outageTracker.failed("lane/0", outageTracker.endedOutages(), new IllegalStateException("a bug"));
-        outageTracker.succeeded("lane/0");
+        databaseOutageTracker.failed(
+                "lane/0", databaseOutageTracker.endedOutages(), new IllegalStateException("a bug"));
+        databaseOutageTracker.succeeded("lane/0");
 
         assertThat(heard).isEmpty();
     }
@@ -136,14 +138,14 @@ class OutageTrackerTest {
     @Test
     void each_worker_pauses_longer_and_longer_and_begins_anew_after_a_success() {
         for (int failure = 0; failure < 10; failure++) {
-            outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
+            databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down());
         }
-        assertThat(outageTracker.failed("lane/0", outageTracker.endedOutages(), down()))
+        assertThat(databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down()))
                 .isGreaterThan(Duration.ofSeconds(2));
-        assertThat(outageTracker.failed("child/a/0", outageTracker.endedOutages(), down()))
+        assertThat(databaseOutageTracker.failed("child/a/0", databaseOutageTracker.endedOutages(), down()))
                 .isLessThanOrEqualTo(Duration.ofMillis(200));
-        outageTracker.succeeded("lane/0");
-        assertThat(outageTracker.failed("lane/0", outageTracker.endedOutages(), down()))
+        databaseOutageTracker.succeeded("lane/0");
+        assertThat(databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down()))
                 .isLessThanOrEqualTo(Duration.ofMillis(200));
     }
 
@@ -162,7 +164,7 @@ class OutageTrackerTest {
     @Test
     void an_outage_that_follows_another_at_once_is_warned_of_if_it_lasts() {
         failOnce();
-        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
+        databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down());
         platform.pass(Duration.ofSeconds(5));
 
         assertThat(warnings(this::failOnce)).isEqualTo(2);
@@ -171,16 +173,16 @@ class OutageTrackerTest {
     @Test
     void an_outage_that_was_not_warned_of_ends_though_its_worker_has_ended() {
         failOnce();
-        outageTracker.failed("child/a/0", outageTracker.endedOutages(), down());
-        outageTracker.ended("child/a/0");
-        outageTracker.succeeded("lane/0");
+        databaseOutageTracker.failed("child/a/0", databaseOutageTracker.endedOutages(), down());
+        databaseOutageTracker.ended("child/a/0");
+        databaseOutageTracker.succeeded("lane/0");
 
         assertThat(heard).containsExactly("unavailable", "available", "unavailable", "available");
     }
 
     private void failOnce() {
-        outageTracker.failed("lane/0", outageTracker.endedOutages(), down());
-        outageTracker.succeeded("lane/0");
+        databaseOutageTracker.failed("lane/0", databaseOutageTracker.endedOutages(), down());
+        databaseOutageTracker.succeeded("lane/0");
     }
 
     private static long warnings(Runnable during) {

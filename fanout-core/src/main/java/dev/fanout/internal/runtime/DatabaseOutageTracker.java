@@ -20,9 +20,9 @@ import java.util.Set;
  * <p>A pool discovers its dead connections one at a time, so several short outages often follow a real one. The
  * listener is notified of each, but those that end within {@link #QUIET_PERIOD} log no warning.
  */
-public final class OutageTracker {
+public final class DatabaseOutageTracker {
 
-    private static final SafeLogger LOG = SafeLogger.of(OutageTracker.class);
+    private static final SafeLogger LOG = SafeLogger.of(DatabaseOutageTracker.class);
 
     /** How long warnings are suppressed after recovery has been logged. */
     private static final Duration QUIET_PERIOD = Duration.ofSeconds(5);
@@ -40,7 +40,7 @@ public final class OutageTracker {
     private long endedOutages;
     private long suppressWarningsUntil;
 
-    public OutageTracker(Platform platform, Backoff backoff, FanoutListener listener) {
+    public DatabaseOutageTracker(Platform platform, Backoff backoff, FanoutListener listener) {
         this.platform = platform;
         this.suppressWarningsUntil = platform.nanoTime();
         this.backoff = backoff;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the store's transaction handle
  */
-final class HistoryCursors<T> implements Cursors<T> {
+final class BackfillCursors<T> implements Cursors<T> {
 
     private final Cursors<T> cursors;
     private final HistoryReader reader;
@@ -27,7 +27,7 @@ final class HistoryCursors<T> implements Cursors<T> {
     private Cursor at = Cursor.START;
     private long applied;
 
-    HistoryCursors(Cursors<T> cursors, HistoryReader reader) {
+    BackfillCursors(Cursors<T> cursors, HistoryReader reader) {
         this.cursors = cursors;
         this.reader = reader;
     }

@@ -14,14 +14,14 @@ import java.util.function.Predicate;
  * Finds the attached children that no live node can run, from successive readings and this process's monotonic clock.
  * It needs no running node, so a process that only appends gets the same result. Not thread-safe.
  */
-final class ChildHostMonitor {
+final class UnownedChildFinder {
 
     private final Duration leaseLength;
     private Map<String, Observation> observations = Map.of();
 
     private record Observation(Hosts hosts, long since) {}
 
-    ChildHostMonitor(Duration leaseLength) {
+    UnownedChildFinder(Duration leaseLength) {
         this.leaseLength = leaseLength;
     }
 

@@ -25,7 +25,7 @@ import java.util.concurrent.RejectedExecutionException;
  * queries and repeats its request every {@link #REQUEST_INTERVAL}, and a watch without a new request expires after {@link
  * #WATCH_TTL}.
  */
-public final class RemoteWaits {
+public final class RemoteWaitCoordinator {
 
     /** How often a waiter repeats its request. */
     public static final Duration REQUEST_INTERVAL = Duration.ofSeconds(1);
@@ -40,7 +40,7 @@ public final class RemoteWaits {
 
     private record Watch(Wait begun, Platform.Timer end) {}
 
-    public RemoteWaits(WaiterRegistry waiterRegistry, Wakes wakes, Platform platform) {
+    public RemoteWaitCoordinator(WaiterRegistry waiterRegistry, Wakes wakes, Platform platform) {
         this.waiterRegistry = waiterRegistry;
         this.wakes = wakes;
         this.platform = platform;
