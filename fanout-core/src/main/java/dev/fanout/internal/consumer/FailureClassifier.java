@@ -45,7 +45,7 @@ final class FailureClassifier {
     /** The instances that have failed since the last success, or were tried during backoff, by tenant. */
     private final Map<String, Set<Long>> tried = new HashMap<>();
 
-    private final Map<EventKey, FailedEvent> events = new LinkedHashMap<>();
+    private final Map<EventIdentity, FailedEvent> events = new LinkedHashMap<>();
 
     private long successes;
 
@@ -53,10 +53,10 @@ final class FailureClassifier {
     private long appliedAt;
 
     /** Identifies an event across instances. */
-    record EventKey(long entity, long version) {
+    record EventIdentity(long entity, long version) {
 
-        static EventKey of(ClaimedItem item) {
-            return new EventKey(item.claim().entityNo(), item.claim().version());
+        static EventIdentity of(ClaimedItem item) {
+            return new EventIdentity(item.claim().entityNo(), item.claim().version());
         }
     }
 
@@ -80,7 +80,7 @@ final class FailureClassifier {
         }
         if (!failures.isEmpty()) {
             failures.remove(handled.item().claim().no());
-            events.remove(EventKey.of(handled.item()));
+            events.remove(EventIdentity.of(handled.item()));
         }
         successes++;
         undecided.clear();
@@ -121,7 +121,7 @@ final class FailureClassifier {
     }
 
     private FailedEvent failedEvent(ClaimedItem item, long now) {
-        EventKey key = EventKey.of(item);
+        EventIdentity key = EventIdentity.of(item);
         FailedEvent event = events.remove(key);
         if (event == null) {
             event = new FailedEvent(successes, now, false);

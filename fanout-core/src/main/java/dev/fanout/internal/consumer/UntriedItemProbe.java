@@ -44,7 +44,7 @@ final class UntriedItemProbe {
     /** The items that were claimed without success since the last success, by instance. */
     private final Map<Long, Set<Long>> seen = new HashMap<>();
 
-    private final Set<FailureClassifier.EventKey> failedEvents = new HashSet<>();
+    private final Set<FailureClassifier.EventIdentity> failedEvents = new HashSet<>();
     private final Deque<Line> candidates = new ArrayDeque<>();
     private @Nullable Line focus;
     private int remembered;
@@ -87,7 +87,7 @@ final class UntriedItemProbe {
 
     void failed(ClaimedItem item) {
         see(item);
-        failedEvents.add(FailureClassifier.EventKey.of(item));
+        failedEvents.add(FailureClassifier.EventIdentity.of(item));
         failures = Math.min(failures + 1, 2);
         waiting = false;
         if (focus == null) {
@@ -156,7 +156,7 @@ final class UntriedItemProbe {
     /** An event that has just failed for other instances is no reason to try each of many more. */
     private boolean isWorthCalling(ClaimedItem item) {
         boolean isRepeat =
-                !seen.containsKey(item.line().no()) && failedEvents.contains(FailureClassifier.EventKey.of(item));
+                !seen.containsKey(item.line().no()) && failedEvents.contains(FailureClassifier.EventIdentity.of(item));
         return see(item) && !isRepeat && !failureClassifier.hasFailed(item);
     }
 }

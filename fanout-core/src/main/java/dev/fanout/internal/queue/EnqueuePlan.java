@@ -49,7 +49,7 @@ final class EnqueuePlan {
     private final Map<List<Long>, Block> blocks = new LinkedHashMap<>();
     private final List<Item> undecided = new ArrayList<>();
     private final List<Decided> decided = new ArrayList<>();
-    private final List<FilterFailure> failures = new ArrayList<>();
+    private final List<InstanceFilterFailure> failures = new ArrayList<>();
 
     /** The instances that have yet to be offered the current record. */
     private final Deque<CachedInstance> remaining = new ArrayDeque<>();
@@ -59,7 +59,7 @@ final class EnqueuePlan {
     private boolean hung;
 
     /** A failure of an instance's filter function for an event. */
-    record FilterFailure(CachedInstance instance, Event event, int attempts, boolean parked, Throwable cause) {}
+    record InstanceFilterFailure(CachedInstance instance, Event event, int attempts, boolean parked, Throwable cause) {}
 
     /**
      * Creates an empty plan.
@@ -214,7 +214,7 @@ final class EnqueuePlan {
                             instance.change(),
                             times,
                             Throwables.text(failure)));
-            recordFailure(new FilterFailure(instance, record.event(), times, false, failure));
+            recordFailure(new InstanceFilterFailure(instance, record.event(), times, false, failure));
         } else {
             block(
                     filterRetryState.failed(instance.no(), record, Outcome.failed(failure), begun, platform.nanoTime()),
@@ -227,10 +227,10 @@ final class EnqueuePlan {
 
     private void block(Block block, CachedInstance instance, LogRecord record, Throwable failure) {
         blocks.put(List.of(instance.no(), record.entityNo()), block);
-        recordFailure(new FilterFailure(instance, record.event(), block.attempts(), block.parked(), failure));
+        recordFailure(new InstanceFilterFailure(instance, record.event(), block.attempts(), block.parked(), failure));
     }
 
-    private void recordFailure(FilterFailure failure) {
+    private void recordFailure(InstanceFilterFailure failure) {
         hung |= failure.cause() instanceof HandlerTimeoutException;
         failures.add(failure);
     }
@@ -306,7 +306,7 @@ final class EnqueuePlan {
     }
 
     /** Returns the failures of filter functions. */
-    List<FilterFailure> failures() {
+    List<InstanceFilterFailure> failures() {
         return failures;
     }
 }

@@ -49,7 +49,7 @@ final class InstanceReporter {
         }
     }
 
-    private void failed(EnqueuePlan.FilterFailure filterFailure) {
+    private void failed(EnqueuePlan.InstanceFilterFailure filterFailure) {
         CachedInstance instance = filterFailure.instance();
         listener.instanceFailed(
                 queue, instance.tenant(), instance.id(), filterFailure.attempts(), filterFailure.cause());
