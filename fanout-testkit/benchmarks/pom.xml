@@ -15,6 +15,11 @@
   <name>fanout-benchmarks</name>
   <description>Not published: speed beside hand-written floors.</description>
 
+  <properties>
+    <!-- The simple class names of the other libraries' contenders. The profile peers sets it. -->
+    <bench.peers/>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.fanout</groupId>
@@ -72,6 +77,7 @@
               <inheritIo>true</inheritIo>
               <arguments>
                 <argument>-Dorg.slf4j.simpleLogger.defaultLogLevel=warn</argument>
+                <argument>-Dbench.peers=${bench.peers}</argument>
                 <argument>-classpath</argument>
                 <classpath/>
                 <argument>dev.fanout.benchmarks.Benchmarks</argument>
@@ -80,6 +86,101 @@
                 <argument>${bench.only}</argument>
               </arguments>
             </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Passes -Dfanout.test.postgres.bin, the bin directory of an installed PostgreSQL, to the benchmark's JVM. -->
+    <profile>
+      <id>installed-postgres</id>
+      <activation>
+        <property>
+          <name>fanout.test.postgres.bin</name>
+        </property>
+      </activation>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.codehaus.mojo</groupId>
+              <artifactId>exec-maven-plugin</artifactId>
+              <configuration>
+                <environmentVariables>
+                  <FANOUT_TEST_POSTGRES_BIN>${fanout.test.postgres.bin}</FANOUT_TEST_POSTGRES_BIN>
+                </environmentVariables>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <!-- Adds Debezium and Axon Framework as contenders. Use it with the profiles run and bench. -->
+    <profile>
+      <id>peers</id>
+      <properties>
+        <bench.peers>DebeziumContender,AxonContender</bench.peers>
+        <debezium.version>3.7.1.Final</debezium.version>
+        <!-- 5 needs Java 21 -->
+        <axon.version>4.13.0</axon.version>
+        <!-- 3.7 needs Maven 3.9 -->
+        <plugin.build-helper.version>3.6.2</plugin.build-helper.version>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>io.debezium</groupId>
+          <artifactId>debezium-embedded</artifactId>
+          <version>${debezium.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.debezium</groupId>
+          <artifactId>debezium-connector-postgres</artifactId>
+          <version>${debezium.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.axonframework</groupId>
+          <artifactId>axon-eventsourcing</artifactId>
+          <version>${axon.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.axonframework</groupId>
+          <artifactId>axon-spring</artifactId>
+          <version>${axon.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework</groupId>
+          <artifactId>spring-jdbc</artifactId>
+        </dependency>
+        <!-- Axon's JSON serializer needs Jackson 2 and its date module. -->
+        <dependency>
+          <groupId>com.fasterxml.jackson.datatype</groupId>
+          <artifactId>jackson-datatype-jsr310</artifactId>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <version>${plugin.build-helper.version}</version>
+            <executions>
+              <execution>
+                <id>peers</id>
+                <goals>
+                  <goal>add-source</goal>
+                  <goal>add-resource</goal>
+                </goals>
+                <configuration>
+                  <sources>
+                    <source>src/peers/java</source>
+                  </sources>
+                  <resources>
+                    <resource>
+                      <directory>src/peers/resources</directory>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.benchmarks;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.benchmarks.Ways.Address;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.UUID;
+
+/**
+ * Measures an outbox table that Debezium's embedded engine reads from the WAL with {@code pgoutput}.
+ *
+ * <p>An append updates the application's row and inserts one outbox row, which is never deleted. The publication
+ * contains only the outbox table. {@link DebeziumDelivery} describes the engine's settings.
+ */
+final class DebeziumContender implements Contender {
+
+    private static final String INSERT = Sql.named("debezium-insert-outbox");
+
+    @Override
+    public String key() {
+        return "debezium";
+    }
+
+    @Override
+    public Way on(Address address) {
+        return new DebeziumWay(address);
+    }
+
+    private static final class DebeziumWay implements Way {
+
+        private final Address address;
+        private final HikariDataSource pool;
+        private final String slot = "bench_" + UUID.randomUUID().toString().replace("-", "");
+        private boolean slotCreated;
+
+        DebeziumWay(Address address) {
+            this.address = address;
+            this.pool = Connections.pool(address);
+            ApplicationTable.create(pool);
+            execute("debezium-create-outbox");
+        }
+
+        @Override
+        public OutboxAppender appender() throws SQLException {
+            return new OutboxAppender(pool.getConnection());
+        }
+
+        @Override
+        public void fill(long events) throws SQLException {
+            if (events == 0) {
+                return;
+            }
+            createSlot();
+            try (OutboxAppender appender = appender()) {
+                for (long left = events; left > 0; left -= Payloads.ENTITIES) {
+                    appender.appendToFirst((int) Math.min(left, Payloads.ENTITIES));
+                }
+            }
+        }
+
+        @Override
+        public Delivery deliver(Handler handler) {
+            createSlot();
+            return DebeziumDelivery.start(address, slot, this::slotIsActive, handler);
+        }
+
+        @Override
+        public void close() {
+            try (pool) {
+                if (slotCreated) {
+                    Bench.await("an inactive replication slot", () -> !slotIsActive());
+                    querySlot("debezium-drop-slot");
+                }
+            }
+        }
+
+        /** Runs on first use, because a database that is copied from a template does not inherit its slots. */
+        private void createSlot() {
+            if (!slotCreated) {
+                execute("debezium-create-publication");
+                querySlot("debezium-create-slot");
+                slotCreated = true;
+            }
+        }
+
+        private boolean slotIsActive() {
+            return querySlot("debezium-find-active-slot");
+        }
+
+        /** Runs a query with the slot's name as its parameter, and returns whether it has a row. */
+        private boolean querySlot(String name) {
+            try (Connection connection = pool.getConnection();
+                    PreparedStatement query = connection.prepareStatement(Sql.named(name))) {
+                query.setString(1, slot);
+                try (ResultSet rows = query.executeQuery()) {
+                    return rows.next();
+                }
+            } catch (SQLException e) {
+                throw new IllegalStateException(name + " failed", e);
+            }
+        }
+
+        private void execute(String name) {
+            try (Connection connection = pool.getConnection();
+                    Statement statement = connection.createStatement()) {
+                statement.execute(Sql.named(name));
+            } catch (SQLException e) {
+                throw new IllegalStateException(name + " failed", e);
+            }
+        }
+    }
+
+    private static final class OutboxAppender implements Way.Appender {
+
+        private final Connection connection;
+        private final PreparedStatement insert;
+
+        OutboxAppender(Connection connection) throws SQLException {
+            this.connection = connection;
+            connection.setAutoCommit(false);
+            this.insert = connection.prepareStatement(INSERT);
+        }
+
+        @Override
+        public long append(String entity, String payload) throws SQLException {
+            long version = write(entity, payload);
+            connection.commit();
+            return version;
+        }
+
+        /** Appends one event to each of the first entities, in one transaction. */
+        void appendToFirst(int entities) throws SQLException {
+            for (int entity = 0; entity < entities; entity++) {
+                write(Payloads.entity(entity), Payloads.document());
+            }
+            connection.commit();
+        }
+
+        private long write(String entity, String payload) throws SQLException {
+            long version = ApplicationTable.update(connection, entity);
+            insert.setObject(1, UUID.randomUUID());
+            insert.setString(2, Way.ENTITY_TYPE);
+            insert.setString(3, entity);
+            insert.setLong(4, version);
+            insert.setString(5, Way.EVENT_TYPE);
+            insert.setString(6, payload);
+            insert.executeUpdate();
+            return version;
+        }
+
+        @Override
+        public void close() throws SQLException {
+            connection.close();
+        }
+    }
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.benchmarks;
+
+import dev.fanout.benchmarks.Ways.Address;
+import io.debezium.embedded.Connect;
+import io.debezium.engine.ChangeEvent;
+import io.debezium.engine.DebeziumEngine;
+import io.debezium.engine.DebeziumEngine.RecordCommitter;
+import io.debezium.engine.spi.OffsetCommitPolicy;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+
+/**
+ * Runs Debezium's embedded engine on an existing replication slot.
+ *
+ * <p>The connector takes no data snapshot and polls every 10 ms instead of every 500 ms. Batches have the default
+ * limit of 2,048 records. The consumer receives Kafka Connect records, so it pays for no conversion or routing. The
+ * engine writes its offset to a file after every batch, and the batch then counts as acknowledged.
+ */
+final class DebeziumDelivery implements Way.Delivery {
+
+    private final Way.Handler handler;
+    private final Path offsets;
+    private final DebeziumEngine<ChangeEvent<SourceRecord, SourceRecord>> engine;
+    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    private final AtomicLong acknowledged = new AtomicLong();
+    private final AtomicLong readyAt = new AtomicLong();
+
+    private DebeziumDelivery(Address address, String slot, Way.Handler handler) throws IOException {
+        this.handler = handler;
+        this.offsets = Files.createTempFile("debezium-offsets", ".dat");
+        this.engine = DebeziumEngine.create(Connect.class)
+                .using(settings(address, slot, offsets))
+                .using(OffsetCommitPolicy.always())
+                .using((success, message, error) -> {
+                    if (success) {
+                        stopped.complete(null);
+                    } else {
+                        stopped.completeExceptionally(new IllegalStateException(message, error));
+                    }
+                })
+                .notifying(this::handleBatch)
+                .build();
+    }
+
+    /** Starts the engine and returns once it streams from the slot, so that no figure includes its start-up time. */
+    static DebeziumDelivery start(Address address, String slot, BooleanSupplier streaming, Way.Handler handler) {
+        try {
+            DebeziumDelivery delivery = new DebeziumDelivery(address, slot, handler);
+            new Thread(delivery.engine, "debezium-engine").start();
+            Bench.await("Debezium's replication stream", () -> {
+                delivery.throwIfFailed();
+                return streaming.getAsBoolean();
+            });
+            delivery.markReady();
+            return delivery;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Properties settings(Address address, String slot, Path offsets) {
+        URI database = URI.create(address.url().substring("jdbc:".length()));
+        Properties settings = new Properties();
+        settings.setProperty("name", slot);
+        settings.setProperty("topic.prefix", slot);
+        settings.setProperty("connector.class", "io.debezium.connector.postgresql.PostgresConnector");
+        settings.setProperty("offset.storage", "org.apache.kafka.connect.storage.FileOffsetBackingStore");
+        settings.setProperty("offset.storage.file.filename", offsets.toString());
+        settings.setProperty("database.hostname", database.getHost());
+        settings.setProperty("database.port", Integer.toString(database.getPort()));
+        settings.setProperty("database.dbname", database.getPath().substring(1));
+        settings.setProperty("database.user", address.user());
+        settings.setProperty("database.password", address.password());
+        settings.setProperty("plugin.name", "pgoutput");
+        settings.setProperty("slot.name", slot);
+        settings.setProperty("publication.autocreate.mode", "disabled");
+        settings.setProperty("table.include.list", "public.outbox");
+        settings.setProperty("snapshot.mode", "no_data");
+        settings.setProperty("poll.interval.ms", "10");
+        return settings;
+    }
+
+    private void handleBatch(
+            List<ChangeEvent<SourceRecord, SourceRecord>> batch,
+            RecordCommitter<ChangeEvent<SourceRecord, SourceRecord>> committer)
+            throws InterruptedException {
+        for (ChangeEvent<SourceRecord, SourceRecord> change : batch) {
+            markReady();
+            Struct row = ((Struct) change.value().value()).getStruct("after");
+            handler.handle(row.getString("aggregateid"), row.getInt64("version"));
+            committer.markProcessed(change);
+        }
+        committer.markBatchFinished();
+        acknowledged.addAndGet(batch.size());
+    }
+
+    private void markReady() {
+        if (readyAt.get() == 0) {
+            readyAt.compareAndSet(0, System.nanoTime());
+        }
+    }
+
+    private void throwIfFailed() {
+        stopped.getNow(null);
+    }
+
+    @Override
+    public long acknowledged() {
+        throwIfFailed();
+        return acknowledged.get();
+    }
+
+    @Override
+    public long readyAt() {
+        return readyAt.get();
+    }
+
+    @Override
+    public void close() {
+        try {
+            if (!stopped.isDone()) {
+                engine.close();
+            }
+            Bench.await("the end of Debezium's engine", stopped::isDone);
+            Files.delete(offsets);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        throwIfFailed();
+    }
+}
