@@ -1,8 +1,8 @@
-"""Every interleaving of N appends and one relay: who may skip its NOTIFY, how the relay falls asleep (the class Wakefulness).
+"""Every interleaving of N appends and one relay: who may skip its NOTIFY, how the relay falls asleep (the class PollScheduler).
 
 Awake, the relay asks for the lock and polls by itself. To sleep it lets go of the lock, draws a transaction id (the horizon), and
 stays drowsy until a look's own snapshot, which shows nothing, shows all transactions below the horizon ended. Asleep, a signal
-brings a look: a lone append is published without the lock and the relay sleeps on; after another one soon it is awake.
+brings a look: rows are published without the lock and the relay sleeps on; when publishing takes much of its time it is awake.
 Claim: the relay is never asleep, with no signal, while a committed row is unpublished. No backstop takes part.
 Each safeguard removed must leave a row behind. Run: python3 wake.py
 """
@@ -54,7 +54,7 @@ def successors(state, without):
     elif look is not None:                    # what the relay makes of the look, any time later
         signal = signal and without != SIGNAL_KEPT
         rows, lowest = look
-        yield by(look=None, signal=signal)    # goes on as it is: too soon to sleep, or a lone append
+        yield by(look=None, signal=signal)    # goes on as it is: too soon to sleep, or little load
         if rows:
             yield by(look=None, signal=signal, relay=AWAKE)
         elif relay == AWAKE and (lock == "ours" or (lock and without == HELD)):

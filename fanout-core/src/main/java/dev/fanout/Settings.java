@@ -90,8 +90,8 @@ public final class Settings implements Cloneable {
     }
 
     /**
-     * {@return how long the relay keeps polling after the last event before it waits for notifications again} The
-     * default is 100 ms, which exceeds the gap between two appends of a busy application.
+     * {@return how long the relay keeps polling after a busy period before it waits for notifications again} A relay that
+     * receives no notifications keeps polling for this long after every event. The default is 100 ms.
      */
     public Duration awakeFor() {
         return awakeFor;

@@ -259,6 +259,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     @Override
     public void connected() {
         cursors.connected();
+        relays.setListening(true);
         // Poll for whatever was missed while the LISTEN connection was down.
         appended(WakeSource.POLL);
         published();
@@ -268,6 +269,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     @Override
     public void disconnected() {
         cursors.disconnected();
+        relays.setListening(false);
     }
 
     @Override

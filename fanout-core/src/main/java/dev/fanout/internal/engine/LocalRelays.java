@@ -16,6 +16,7 @@ final class LocalRelays {
     private final Map<String, Relay> relays = new ConcurrentHashMap<>();
     private final NodeContext<?> node;
     private volatile boolean othersAlive = true;
+    private volatile boolean listening = true;
 
     private record Relay(int lane, RelayWorker worker, WorkerRunner workerRunner) {
 
@@ -25,8 +26,8 @@ final class LocalRelays {
             }
         }
 
-        void hinted() {
-            worker.hinted().ifPresent(workerRunner::signalAfter);
+        void hinted(boolean listening) {
+            worker.hinted(listening).ifPresent(workerRunner::signalAfter);
         }
     }
 
@@ -65,6 +66,10 @@ final class LocalRelays {
         this.othersAlive = othersAlive;
     }
 
+    void setListening(boolean listening) {
+        this.listening = listening;
+    }
+
     /** Wakes all relays after a commit in an unknown lane. */
     void notified(WakeSource source) {
         relays.values().forEach(relay -> relay.notified(source));
@@ -80,6 +85,6 @@ final class LocalRelays {
 
     /** Schedules a poll for rows that are about to be committed. */
     void hinted() {
-        relays.values().forEach(Relay::hinted);
+        relays.values().forEach(relay -> relay.hinted(listening));
     }
 }

@@ -2,6 +2,7 @@
 package dev.fanout.internal.relay;
 
 import dev.fanout.Settings;
+import dev.fanout.WakeMode;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.spi.Outbox.Publication;
 import dev.fanout.spi.Wakes;
@@ -12,16 +13,19 @@ import java.util.OptionalLong;
  * Decides when a relay polls next, and whether appenders may skip their notification.
  *
  * <p>AWAKE: the relay requests the lane's wake lock. While the lock is held appenders do not notify, so the relay
- * polls. After an idle period it releases the lock, then obtains a transaction id (the horizon) and becomes DROWSY.
+ * polls, and pauses between polls for a multiple of a publication's duration. When its load has been below {@link
+ * #BUSY_SHARE} for {@link Settings#awakeFor()}, it releases the lock, then obtains a transaction id (the horizon) and
+ * becomes DROWSY.
  *
  * <p>DROWSY: an appender that tries the lock now finds it free and notifies. An appender that found it held had its
  * transaction id before the release, so that id is below the horizon. The relay keeps polling, with backoff, until a
  * poll's snapshot shows that all those transactions have ended ({@code running >= horizon}). That poll saw everything
  * they committed; if it was empty, the relay becomes ASLEEP.
  *
- * <p>ASLEEP: the relay polls on a notification, a local signal or the backstop interval. It publishes a single append
- * without leaving this state, because the lock stayed free and the next appender notifies again. A second append soon
- * afterwards, or many at once, make it AWAKE.
+ * <p>ASLEEP: the relay polls on a notification, a local signal or the backstop interval. It publishes without leaving
+ * this state, because the lock stayed free and the next appender notifies again. One poll per commit gives the lowest
+ * latency and wastes no statement. The relay becomes AWAKE when those polls take {@link #WAKE_SHARE} of its time ({@link
+ * PublishLoad}), when a batch is full, or when appenders evidently do not notify.
  *
  * <p>The relay MUST NOT sleep unless it has held and released the lock itself. A dead node's backend may still hold the
  * lock, and appends would then go unnoticed. Until it gets the lock, the relay stays AWAKE and polls, with backoff when
@@ -35,20 +39,23 @@ final class PollScheduler {
         ASLEEP
     }
 
-    /** The poll interval of an awake relay: half the latency of LISTEN through the driver. */
-    static final Duration AWAKE_POLL = Duration.ofMillis(1);
+    /** The load at which a relay takes the wake lock: 240 commits a second if a publication takes 0.5 ms. */
+    static final double WAKE_SHARE = 0.12;
 
-    /**
-     * A lane is busy at this many recent rows. Fewer, larger publications then reduce the load on the database, and on
-     * appenders that share its processors.
-     */
-    static final int BUSY_ROWS = 32;
+    /** The load that keeps a relay awake. It is below {@link #WAKE_SHARE} so that the lock rarely changes state. */
+    static final double BUSY_SHARE = 0.08;
 
-    /** The half-life of the recent row count. 32 recent rows correspond to about 900 rows a second. */
-    static final Duration HALF_LIFE = Duration.ofMillis(25);
+    /** The time over which the load is averaged, unless {@link Settings#awakeFor()} is much shorter. */
+    static final Duration LOAD_WINDOW = Duration.ofMillis(250);
 
-    /** The pause between the polls of a busy relay, unless the last batch was full. */
-    static final Duration BUSY_PAUSE = Duration.ofMillis(8);
+    /** The pause of an awake relay, as a multiple of a publication's duration. */
+    static final int PAUSE_FACTOR = 20;
+
+    /** The longest pause of an awake relay, which bounds the latency that batching adds. */
+    static final Duration LONGEST_PAUSE = Duration.ofMillis(8);
+
+    /** The first poll interval of a backoff. */
+    static final Duration FIRST_BACKOFF = Duration.ofMillis(1);
 
     /**
      * The longest poll interval of a relay that is not asleep, whatever the backstop interval, because appenders may
@@ -56,8 +63,8 @@ final class PollScheduler {
      */
     static final Duration SLOWEST_POLL = Duration.ofSeconds(1);
 
-    /** The poll interval while a local append is expected to commit. */
-    static final Duration HINT_POLL = Duration.ofNanos(500_000);
+    /** The poll interval while a local append is expected to commit without a notification. */
+    static final Duration HINT_POLL = Duration.ofMillis(2);
 
     /** How long after a local append its commit is expected. */
     static final Duration HINT_DURATION = Duration.ofMillis(5);
@@ -65,20 +72,23 @@ final class PollScheduler {
     private final Settings settings;
     private final Wakes wakes;
     private final int lane;
+    private final PublishLoad load;
 
     private PollState pollState = PollState.AWAKE;
     private long horizon;
     private long lastRows;
+    private long lastBusy;
     private int emptyPolls;
-    private long recentRows;
-    private long halvedAt;
+    /** Whether the backstop has found rows since the relay last released the lock. */
+    private boolean notificationMissed;
 
     PollScheduler(Settings settings, Wakes wakes, int lane, long now) {
         this.settings = settings;
         this.wakes = wakes;
         this.lane = lane;
+        this.load = new PublishLoad(min(LOAD_WINDOW, settings.awakeFor().multipliedBy(3)), now);
         this.lastRows = now;
-        this.halvedAt = now;
+        this.lastBusy = now;
     }
 
     PollState pollState() {
@@ -86,28 +96,42 @@ final class PollScheduler {
     }
 
     /** Returns whether the relay is busy. It then polls soon without a notification, and collects a larger batch. */
-    boolean isBusy() {
-        return pollState == PollState.AWAKE && recentRows >= BUSY_ROWS;
+    boolean isBusy(long now) {
+        return pollState == PollState.AWAKE && isRecent(lastBusy, now) && load.share(now) >= BUSY_SHARE;
+    }
+
+    /** Returns whether an append that starts now notifies the relay. */
+    boolean appendsNotify() {
+        return pollState != PollState.AWAKE && settings.wakeMode() != WakeMode.NEVER;
+    }
+
+    /** Records that the backstop found rows. Their appender may never notify, so the relay polls while rows arrive. */
+    void missedNotification() {
+        notificationMissed = true;
     }
 
     /** Schedules the next poll after one that found rows. {@code full} is true if more may remain. */
-    NextStep afterRows(int rows, boolean full, long now) {
-        boolean soonAfterTheLast = now - lastRows < settings.awakeFor().toNanos() / 2;
+    NextStep afterRows(int rows, boolean full, long begun, long now) {
+        boolean awake = pollState == PollState.AWAKE;
+        // A poll that follows its signal at once finds one commit, however many rows that has.
+        boolean batched = awake || begun - lastRows < load.cost();
+        load.record(batched ? rows : 1, now - begun, now);
+        boolean unnotified = notificationMissed || (settings.wakeMode() == WakeMode.NEVER && isRecent(lastRows, now));
         lastRows = now;
-        emptyPolls = 0;
-        count(rows, now);
-        if (soonAfterTheLast || full || recentRows >= BUSY_ROWS) {
+        if (full || unnotified || load.share(now) >= (awake ? BUSY_SHARE : WAKE_SHARE)) {
             pollState = PollState.AWAKE;
+            lastBusy = now;
         }
         if (pollState == PollState.AWAKE) {
+            emptyPolls = 0;
             wakes.hold(lane);
         }
         if (full) {
             return NextStep.NOW;
         }
         return switch (pollState) {
-            case AWAKE -> NextStep.after(isBusy() ? BUSY_PAUSE : AWAKE_POLL);
-            case DROWSY -> NextStep.after(AWAKE_POLL);
+            case AWAKE -> pause();
+            case DROWSY -> backOff();
             case ASLEEP -> NextStep.after(settings.pollInterval());
         };
     }
@@ -115,7 +139,6 @@ final class PollScheduler {
     /** Schedules the next poll after an empty one. {@code hinted} is true while a local commit is expected. */
     NextStep afterEmptyPoll(Publication publication, long now, boolean hinted) {
         emptyPolls++;
-        count(0, now);
         return switch (pollState) {
             case AWAKE -> awake(now, hinted);
             case DROWSY -> drowsy(publication, hinted);
@@ -123,30 +146,31 @@ final class PollScheduler {
         };
     }
 
-    private void count(int rows, long now) {
-        long halvings = (now - halvedAt) / HALF_LIFE.toNanos();
-        if (halvings > 0) {
-            recentRows >>= Math.min(halvings, 62);
-            halvedAt = now;
-        }
-        recentRows += rows;
-    }
-
     private NextStep awake(long now, boolean hinted) {
         boolean held = wakes.hold(lane);
-        if (now - lastRows <= settings.awakeFor().toNanos()) {
-            return NextStep.after(hinted ? HINT_POLL : AWAKE_POLL);
-        }
-        if (held) {
+        if (held && !isRecent(lastBusy, now)) {
             OptionalLong drawn = wakes.letGo(lane);
             if (drawn.isPresent()) {
                 horizon = drawn.getAsLong();
                 pollState = PollState.DROWSY;
                 emptyPolls = 0;
+                notificationMissed = false;
                 return NextStep.NOW;
             }
         }
-        return hinted ? NextStep.after(HINT_POLL) : backOff();
+        if (hinted) {
+            return NextStep.after(HINT_POLL);
+        }
+        return isRecent(lastRows, now) ? pause() : backOff();
+    }
+
+    private boolean isRecent(long time, long now) {
+        return now - time <= settings.awakeFor().toNanos();
+    }
+
+    private NextStep pause() {
+        Duration longest = min(LONGEST_PAUSE, settings.pollInterval());
+        return NextStep.after(min(Duration.ofNanos(PAUSE_FACTOR * load.cost()), longest));
     }
 
     private NextStep drowsy(Publication publication, boolean hinted) {
@@ -159,7 +183,7 @@ final class PollScheduler {
 
     private NextStep backOff() {
         Duration longest = min(SLOWEST_POLL, settings.pollInterval());
-        return NextStep.after(min(AWAKE_POLL.multipliedBy(1L << Math.min(emptyPolls, 20)), longest));
+        return NextStep.after(min(FIRST_BACKOFF.multipliedBy(1L << Math.min(emptyPolls, 20)), longest));
     }
 
     private static Duration min(Duration one, Duration other) {

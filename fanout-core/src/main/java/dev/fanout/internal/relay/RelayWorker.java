@@ -62,6 +62,9 @@ public final class RelayWorker implements Worker {
      */
     private static final int FULL_SCAN_PAUSE_FACTOR = 20;
 
+    /** How long after a commit's local signal its notification may still arrive. */
+    private static final Duration NOTIFICATION_DELAY = Duration.ofMillis(5);
+
     private final Lease lease;
     private final int lane;
     private final Outbox outbox;
@@ -77,6 +80,7 @@ public final class RelayWorker implements Worker {
     private final AtomicLong hintedUntil;
     private final AtomicBoolean hintPending = new AtomicBoolean();
     private volatile boolean busy;
+    private volatile boolean appendsNotify;
 
     private @Nullable CachedState cachedState;
     private boolean skipReadBack;
@@ -90,6 +94,11 @@ public final class RelayWorker implements Worker {
         /** The earliest time of the next full outbox scan. */
         private long nextFullScan;
 
+        /** The time of the next poll, unless a signal arrives. */
+        private long nextPoll;
+        /** Whether the last poll followed a local signal. */
+        private boolean local;
+
         private boolean more;
         private boolean frontierDirty;
         private long lastRows;
@@ -99,6 +108,7 @@ public final class RelayWorker implements Worker {
             this.pollScheduler = pollScheduler;
             this.lastPoll = lastPoll;
             this.nextFullScan = lastPoll;
+            this.nextPoll = lastPoll;
         }
     }
 
@@ -142,18 +152,26 @@ public final class RelayWorker implements Worker {
      * @return whether to run a step now; false for a busy relay, which polls soon anyway
      */
     public boolean notified(WakeSource source) {
+        if (source == WakeSource.LOCAL) {
+            hintedUntil.set(platform.nanoTime());
+        }
         woken.set(source);
         return !busy;
     }
 
     /**
-     * Signals that this process is about to commit rows. The relay then polls every 0.5 ms for 5 ms.
+     * Signals that this process is about to commit rows. Unless the commit will notify it, the relay polls up to three
+     * times in the next 6 ms. A local signal of the commit cancels those polls.
      *
-     * @return the delay until the next step; empty if one is already scheduled
+     * @param listening whether this node receives notifications
+     * @return the delay until the next step; empty if none is needed or one is already scheduled
      */
-    public Optional<Duration> hinted() {
+    public Optional<Duration> hinted(boolean listening) {
+        if (busy || (listening && appendsNotify)) {
+            return Optional.empty();
+        }
         hintedUntil.set(platform.nanoTime() + PollScheduler.HINT_DURATION.toNanos());
-        return busy || hintPending.getAndSet(true) ? Optional.empty() : Optional.of(PollScheduler.HINT_POLL);
+        return hintPending.getAndSet(true) ? Optional.empty() : Optional.of(PollScheduler.HINT_POLL);
     }
 
     @Override
@@ -215,9 +233,17 @@ public final class RelayWorker implements Worker {
     private NextStep poll(CachedState state) {
         long begun = platform.nanoTime();
         WakeSource notifiedBy = woken.getAndSet(null);
+        if (notifiedBy == null && !isHinted() && begun - state.nextPoll < 0) {
+            return NextStep.idleFor(Duration.ofNanos(state.nextPoll - begun));
+        }
+        state.nextPoll = begun;
         WakeSource source = notifiedBy != null ? notifiedBy : inferWakeSource(state, begun);
+        // The notification of a commit that was signalled locally usually finds its rows published.
+        boolean duplicate = notifiedBy == WakeSource.NOTIFICATION
+                && state.local
+                && begun - state.lastPoll < NOTIFICATION_DELAY.toNanos();
         // After a failure the database may have lost cached publications, and only a poll that moves rows detects that.
-        boolean expected = notifiedBy != null || state.more || busy || skipReadBack;
+        boolean expected = (notifiedBy != null && !duplicate) || state.more || skipReadBack;
         boolean fullScan = source == WakeSource.BACKSTOP && begun - state.nextFullScan >= 0;
         Publication publication;
         try {
@@ -232,7 +258,7 @@ public final class RelayWorker implements Worker {
         state.lastPoll = begun;
         int rows = publication.placed().size();
         boolean full = rows >= settings.slabRecords();
-        state.more = full;
+        state.local = source == WakeSource.LOCAL;
         state.frontier.update(publication, full);
         if (rows > 0) {
             cachePublished(state, publication.placed());
@@ -242,11 +268,20 @@ public final class RelayWorker implements Worker {
         } else if (begun - state.lastRows >= QUIET.toNanos()) {
             storeFrontier(state);
         }
+        long now = platform.nanoTime();
+        PollScheduler scheduler = state.pollScheduler;
+        if (rows > 0 && source == WakeSource.BACKSTOP && appendsNotify) {
+            scheduler.missedNotification();
+        }
         NextStep nextStep = rows == 0
-                ? state.pollScheduler.afterEmptyPoll(publication, platform.nanoTime(), isHinted())
-                : state.pollScheduler.afterRows(rows, full, platform.nanoTime());
-        busy = state.pollScheduler.isBusy();
-        return nextStep;
+                ? scheduler.afterEmptyPoll(publication, now, isHinted())
+                : scheduler.afterRows(rows, full, begun, now);
+        state.nextPoll = now + nextStep.nanos();
+        appendsNotify = scheduler.appendsNotify();
+        busy = scheduler.isBusy(now);
+        state.more = full || (busy && rows > 0);
+        // A signal that arrived while the relay was still busy has not requested a step.
+        return !busy && woken.get() != null ? NextStep.NOW : nextStep;
     }
 
     /** Stores the frontier if it has changed. A publication stores only the frontier that preceded it. */

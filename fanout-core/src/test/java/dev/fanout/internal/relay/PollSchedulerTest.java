@@ -4,6 +4,7 @@ package dev.fanout.internal.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Settings;
+import dev.fanout.WakeMode;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.spi.Outbox.Publication;
 import dev.fanout.spi.Wakes;
@@ -22,7 +23,8 @@ class PollSchedulerTest {
     private static final Publication NOTHING_RUNS = new Publication(List.of(), Long.MAX_VALUE, 0);
 
     private final Lane lane = new Lane();
-    private final PollScheduler relay = new PollScheduler(Settings.defaults(), lane, 0, 0);
+    private long now = 2 * LATE;
+    private PollScheduler relay = new PollScheduler(Settings.defaults(), lane, 0, 0);
 
     @ParameterizedTest(name = "{0} append(s), the lock with a dead node: {1}")
     @CsvSource({"1, false", "2, false", "3, false", "1, true", "2, true"})
@@ -79,43 +81,106 @@ class PollSchedulerTest {
     void a_lone_append_does_not_take_the_lane() {
         fallAsleep();
 
-        relay.afterRows(1, false, 2 * LATE);
+        relay.afterRows(1, false, 2 * LATE, 2 * LATE);
 
         assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.ASLEEP);
         assertThat(lane.held).isFalse();
     }
 
-    @Test
-    void a_second_append_shortly_after_the_first_wakes_it() {
+    @ParameterizedTest(name = "{0} commits a second of {1} row(s), {2} microseconds each: {3}")
+    @CsvSource({
+        "50, 1, 1000, ASLEEP",
+        "50, 100, 1000, ASLEEP",
+        "400, 1, 250, ASLEEP",
+        "400, 1, 500, AWAKE",
+        "50, 1, 5000, AWAKE",
+        "1000, 1, 0, AWAKE"
+    })
+    void the_share_of_time_spent_publishing_decides_whether_it_wakes(
+            int rate, int rows, int micros, PollScheduler.PollState expected) {
         fallAsleep();
 
-        relay.afterRows(1, false, 2 * LATE);
-        relay.afterRows(1, false, 2 * LATE + Duration.ofMillis(10).toNanos());
+        publishForASecond(rate, rows, micros);
 
-        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.AWAKE);
-        assertThat(lane.held).isTrue();
+        assertThat(relay.pollState()).isEqualTo(expected);
+        assertThat(lane.held).isEqualTo(expected == PollScheduler.PollState.AWAKE);
     }
 
     @Test
-    void many_rows_at_once_wake_it_so_that_a_busy_relay_is_never_asleep() {
+    void one_slow_publication_does_not_wake_it() {
+        fallAsleep();
+        publishForASecond(50, 1, 1000);
+
+        relay.afterRows(1, false, now, now + Duration.ofMillis(500).toNanos());
+
+        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.ASLEEP);
+    }
+
+    @Test
+    void the_pause_follows_the_duration_of_a_publication_up_to_a_limit() {
+        assertThat(publishForASecond(1000, 1, 250)).isEqualTo(NextStep.after(Duration.ofMillis(5)));
+        assertThat(publishForASecond(100, 1, 5000)).isEqualTo(NextStep.after(PollScheduler.LONGEST_PAUSE));
+        assertThat(relay.isBusy(now)).isTrue();
+    }
+
+    @Test
+    void it_stays_awake_at_a_load_that_would_not_wake_it_and_releases_the_lock_below_that() {
+        fallAsleep();
+        publishForASecond(400, 1, 500);
+
+        publishForASecond(200, 1, 500);
+        relay.afterEmptyPoll(NOTHING_RUNS, now, false);
+        assertThat(lane.held).isTrue();
+
+        publishForASecond(50, 1, 500);
+        relay.afterEmptyPoll(NOTHING_RUNS, now, false);
+        assertThat(lane.held).isFalse();
+    }
+
+    @Test
+    void after_a_busy_period_it_polls_for_the_configured_time() {
+        relay = new PollScheduler(Settings.defaults().awakeFor(Duration.ofSeconds(5)), lane, 0, 0);
+        fallAsleep();
+        publishForASecond(400, 1, 500);
+
+        relay.afterEmptyPoll(NOTHING_RUNS, now + Duration.ofSeconds(4).toNanos(), false);
+        assertThat(lane.held).isTrue();
+        relay.afterEmptyPoll(NOTHING_RUNS, now + Duration.ofSeconds(6).toNanos(), false);
+        assertThat(lane.held).isFalse();
+    }
+
+    @Test
+    void if_appends_never_notify_it_polls_while_rows_arrive() {
+        relay = new PollScheduler(Settings.defaults().wakeMode(WakeMode.NEVER), lane, 0, 0);
         fallAsleep();
 
-        NextStep nextStep = relay.afterRows(PollScheduler.BUSY_ROWS, false, 2 * LATE);
+        publishForASecond(20, 1, 500);
 
-        assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.AWAKE);
-        assertThat(nextStep).isEqualTo(NextStep.after(PollScheduler.BUSY_PAUSE));
+        assertThat(relay.afterEmptyPoll(NOTHING_RUNS, now, false).nanos())
+                .isBetween(1L, PollScheduler.LONGEST_PAUSE.toNanos());
+    }
+
+    @Test
+    void after_a_missed_notification_it_polls_while_rows_arrive() {
+        fallAsleep();
+
+        relay.missedNotification();
+        publishForASecond(20, 1, 500);
+
+        assertThat(relay.afterEmptyPoll(NOTHING_RUNS, now, false).nanos())
+                .isBetween(1L, PollScheduler.LONGEST_PAUSE.toNanos());
     }
 
     @Test
     void a_full_slab_is_followed_by_a_look_at_once() {
         fallAsleep();
 
-        assertThat(relay.afterRows(4, true, 2 * LATE)).isEqualTo(NextStep.NOW);
+        assertThat(relay.afterRows(4, true, 2 * LATE, 2 * LATE)).isEqualTo(NextStep.NOW);
         assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.AWAKE);
     }
 
     @Test
-    void while_a_local_commit_is_expected_it_looks_every_half_millisecond_in_every_state() {
+    void while_a_local_commit_is_expected_it_polls_at_the_hint_interval_in_every_state() {
         lane.free = true;
         assertThat(relay.afterEmptyPoll(NOTHING_RUNS, 0, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
         relay.afterEmptyPoll(NOTHING_RUNS, LATE, false);
@@ -124,6 +189,15 @@ class PollSchedulerTest {
         assertThat(relay.afterEmptyPoll(NOTHING_RUNS, LATE, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
         assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.ASLEEP);
         assertThat(relay.afterEmptyPoll(NOTHING_RUNS, LATE, true)).isEqualTo(NextStep.after(PollScheduler.HINT_POLL));
+    }
+
+    private NextStep publishForASecond(int rate, int rows, int micros) {
+        NextStep last = NextStep.NOW;
+        for (int i = 0; i < rate; i++) {
+            last = relay.afterRows(rows, false, now, now + micros * 1000L);
+            now += Duration.ofSeconds(1).toNanos() / rate;
+        }
+        return last;
     }
 
     private void fallAsleep() {

@@ -94,10 +94,11 @@ final class WakeWorld implements Interleavings.World, Wakes {
             moves.add(() -> deadNodeHolds = false);
         }
         if (look != null) {
-            moves.add(this::decide);
+            moves.add(() -> decide(false));
+            moves.add(() -> decide(true));
             moves.add(() -> {
                 now += LONG.toNanos();
-                decide();
+                decide(false);
             });
         } else if (pollScheduler.pollState() != PollScheduler.PollState.ASLEEP || signal) {
             moves.add(this::look);
@@ -151,10 +152,11 @@ final class WakeWorld implements Interleavings.World, Wakes {
         look = new Publication(List.of(), running, 0);
     }
 
-    private void decide() {
+    private void decide(boolean wake) {
         if (rows > 0) {
-            pollScheduler.afterRows(rows, false, now);
-            lastRows = now;
+            // A full batch wakes the relay, as load does.
+            pollScheduler.afterRows(rows, wake, now, now);
+            lastRows = wake ? now : lastRows;
         } else {
             pollScheduler.afterEmptyPoll(look, now, false);
         }

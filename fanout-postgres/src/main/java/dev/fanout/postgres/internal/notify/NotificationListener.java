@@ -28,9 +28,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>While no wake lock is held or requested, the thread is <i>idle</i>: it blocks in the driver for {@link #IDLE_WAIT}
  * at a time, which sends nothing. Otherwise it is <i>busy</i>: it waits for lock requests and checks the socket every
- * {@link #BUSY_WAIT}, so that releasing a lock takes one round trip and no delay. After an append notification it stays
- * busy for {@link #LOCK_REQUEST_WINDOW}, because the relay is about to request the lock. Under load, when it matters that appends
- * stop notifying, the next notification ends an idle wait immediately.
+ * {@link #BUSY_WAIT}, so that releasing a lock takes one round trip and no delay. An idle thread sees a lock request
+ * only when its wait ends. Under load, when it matters that appends stop notifying, the next notification ends it.
  *
  * <p>Invariants: LISTEN completes before the {@link Hearer} is notified of the connection. When a connection ends, all
  * locks are marked as lost before the next attempt. Attempts are at least one second apart.
@@ -49,7 +48,6 @@ final class NotificationListener implements Runnable {
 
     private static final Duration IDLE_WAIT = Duration.ofMillis(100);
     private static final Duration BUSY_WAIT = Duration.ofMillis(5);
-    private static final Duration LOCK_REQUEST_WINDOW = Duration.ofMillis(20);
     private static final Duration PING_INTERVAL = Duration.ofSeconds(5);
     private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration FIRST_RETRY = Duration.ofMillis(2);
@@ -87,7 +85,6 @@ final class NotificationListener implements Runnable {
     private final Thread thread = new Thread(this, "fanout-listener");
     private volatile boolean stopping;
     private volatile @Nullable ListenerSession session;
-    private long expectingUntil = System.nanoTime();
     private boolean down;
 
     NotificationListener(StoreContext storeContext, WakeLocks wakeLocks, Hearer receiver) {
@@ -208,7 +205,8 @@ final class NotificationListener implements Runnable {
         channels.put(
                 names.awaitRequests(), payload -> AwaitPayload.read(payload).ifPresent(receiver::called));
         channels.put(names.awaitReplies(), payload -> AwaitPayload.read(payload).ifPresent(receiver::answered));
-        IntStream.range(0, Limits.LANES).forEach(lane -> channels.put(names.appended(lane), payload -> appended(lane)));
+        IntStream.range(0, Limits.LANES)
+                .forEach(lane -> channels.put(names.appended(lane), payload -> receiver.appended(lane)));
         Connection connection =
                 storeContext.direct().open("listener", NETWORK_TIMEOUT).orElseThrow();
         return new ListenerSession(connection, storeContext.statements(), names, List.copyOf(channels.keySet()));
@@ -231,9 +229,7 @@ final class NotificationListener implements Runnable {
     }
 
     private boolean busy() {
-        return wakeLocks.anyHeld()
-                || System.nanoTime() - expectingUntil < 0
-                || wakeLocks.lanesToAcquire().stream().anyMatch(this::retriedSoon);
+        return wakeLocks.anyHeld() || wakeLocks.lanesToAcquire().stream().anyMatch(this::retriedSoon);
     }
 
     private boolean retriedSoon(int lane) {
@@ -292,11 +288,6 @@ final class NotificationListener implements Runnable {
             LOG.debug("no privilege to terminate the wake lock's holder; the relay stays awake. lane={}", lane, e);
         }
         return true;
-    }
-
-    private void appended(int lane) {
-        expectingUntil = System.nanoTime() + LOCK_REQUEST_WINDOW.toNanos();
-        receiver.appended(lane);
     }
 
     private void dispatch(List<Notice> notices) {

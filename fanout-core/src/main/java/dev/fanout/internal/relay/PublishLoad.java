@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.relay;
+
+import java.time.Duration;
+
+/**
+ * Estimates the duration of a publication, and the share of its time that a relay would spend publishing if it polled
+ * once per commit. The share is an exponentially weighted moving average. All times are in nanoseconds.
+ */
+final class PublishLoad {
+
+    /** The lower bound of the estimate. It makes a high commit rate count as load even if polls take no time. */
+    static final long MIN_COST = Duration.ofNanos(250_000).toNanos();
+
+    /** The upper bound of the share, so that a burst is forgotten within about one window. */
+    private static final double MAX_SHARE = 0.2;
+
+    private final double window;
+    private long cost = MIN_COST;
+    private double share;
+    private long updatedAt;
+
+    PublishLoad(Duration window, long now) {
+        this.window = (double) window.toNanos();
+        this.updatedAt = now;
+    }
+
+    /** Records a publication that took {@code took} and covered about {@code commits} commits. */
+    void record(int commits, long took, long now) {
+        // The estimate falls fast and rises slowly, so that a garbage collection or a large batch does not count as
+        // load.
+        long change = took < cost ? (took - cost) / 2 : Math.min(took - cost, cost) / 8;
+        cost = Math.max(MIN_COST, cost + change);
+        share = Math.min(MAX_SHARE, share(now) + commits * (cost / window));
+        updatedAt = now;
+    }
+
+    long cost() {
+        return cost;
+    }
+
+    double share(long now) {
+        return share * StrictMath.exp((double) (updatedAt - now) / window);
+    }
+}
