@@ -44,8 +44,10 @@ final class Bench implements AutoCloseable {
 
     /** Starts a server. But for durability and what its log looks like, its settings are PostgreSQL's defaults. */
     static Bench start(Form form, Figures figures) {
-        EmbeddedPostgres.Builder server =
-                EmbeddedPostgres.builder().set("log_line_prefix", LoggedStatements.LOG_PREFIX);
+        EmbeddedPostgres.Builder server = EmbeddedPostgres.builder()
+                .set("log_line_prefix", LoggedStatements.LOG_PREFIX)
+                .set("shared_preload_libraries", "pg_stat_statements")
+                .set("pg_stat_statements.track", "none");
         List<Contender> peers = Peers.load();
         if (!peers.isEmpty()) {
             // Debezium reads the WAL. All contenders of a run share the setting.

@@ -9,13 +9,14 @@ import static dev.fanout.benchmarks.Ways.ROWS_BY_HAND;
 import dev.fanout.benchmarks.PacedAppends.Commit;
 import dev.fanout.benchmarks.Way.Appender;
 import dev.fanout.benchmarks.Way.Delivery;
+import dev.fanout.benchmarks.Ways.Address;
+import dev.fanout.testkit.TestDatabase;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -70,7 +71,7 @@ final class PacedFigure implements Figure {
         return bench.fresh(contender, (way, database) -> {
             if (contender == ROWS_BY_HAND) {
                 try (Appender appender = way.appender()) {
-                    warmUp(bench, appender);
+                    warmUp(bench, database, appender);
                     double before = bench.serverCpuMillis();
                     int events = append(appender, rate, time).size();
                     return new Result((bench.serverCpuMillis() - before) / events, Double.NaN, Double.NaN);
@@ -80,7 +81,7 @@ final class PacedFigure implements Figure {
                             way.deliver((entity, version) -> applied.put(entity + "/" + version, System.nanoTime()));
                     Appender appender = way.appender()) {
                 Bench.await("a consumer that is ready", () -> delivery.readyAt() != 0);
-                int earlier = warmUp(bench, appender);
+                int earlier = warmUp(bench, database, appender);
                 Bench.await("the warm-up", applied::size, earlier);
                 double before = bench.serverCpuMillis();
                 List<Commit> commits = append(appender, rate, time);
@@ -98,11 +99,13 @@ final class PacedFigure implements Figure {
     }
 
     /** Appends once to every entity, so that entities exist and statements are prepared. Returns the event count. */
-    private static int warmUp(Bench bench, Appender appender) throws SQLException {
+    private static int warmUp(Bench bench, TestDatabase database, Appender appender) throws SQLException {
         int entities = Math.min(Payloads.ENTITIES, 20 * bench.form().warmUpSamples());
         for (int entity = 0; entity < entities; entity++) {
             appender.append(Payloads.entity(entity), Payloads.document());
         }
+        // Autovacuum would do this in a running service. The hand-written loop's join needs the statistics.
+        database.execute(Sql.named("analyze"));
         return entities + append(appender, LOW_RATE, bench.form().warmUp()).size();
     }
 
@@ -118,25 +121,19 @@ final class PacedFigure implements Figure {
         return commits;
     }
 
-    /** Counts every statement that the server logs, including the application's own, BEGIN and COMMIT. */
+    /** Counts every statement that clients send, including the application's own, BEGIN and COMMIT. */
     private static void countStatements(Bench bench) throws SQLException {
-        Duration time = bench.form().paced().dividedBy(2);
-        bench.fresh(FANOUT, (way, database) -> {
-            try (Delivery delivery = way.deliver((entity, version) -> {});
+        try (TestDatabase database = bench.server().createDatabase()) {
+            database.execute(Sql.named("track-statements"));
+            try (Way way = FANOUT.on(Address.of(database));
+                    Delivery delivery = way.deliver((entity, version) -> {});
                     Appender appender = way.appender()) {
-                Bench.await("the warm-up", delivery::acknowledged, warmUp(bench, appender));
-                CompletableFuture<LoggedStatements> logging = CompletableFuture.supplyAsync(
-                        () -> LoggedStatements.during(bench, time), task -> new Thread(task, "server-log").start());
-                while (!logging.isDone()) {
-                    append(appender, LOW_RATE, time.dividedBy(2));
-                }
-                Map<String, Long> counts = logging.join().byName(database);
-                long statements = counts.values().stream().mapToLong(n -> n).sum();
-                long events = counts.getOrDefault("append-one", 0L);
-                bench.figures().add("paced." + LOW_RATE + ".statements", (double) statements / events, "statements");
-                bench.figures().remark("statements: " + counts);
-                return true;
+                Bench.await("the warm-up", delivery::acknowledged, warmUp(bench, database, appender));
+                database.execute(Sql.named("reset-statement-counts"));
+                int events = append(appender, LOW_RATE, bench.form().paced()).size();
+                double statements = Double.parseDouble(database.text(Sql.named("count-statements")));
+                bench.figures().add("paced." + LOW_RATE + ".statements", statements / events, "statements");
             }
-        });
+        }
     }
 }
