@@ -32,7 +32,10 @@ public record Status(
     public enum State {
         /** No event is late. */
         OK,
-        /** Events are late, but the lag is shrinking or has not yet exceeded {@link LagLimits#stuck()}. */
+        /**
+         * Events are late, but the lag is shrinking, has not yet exceeded {@link LagLimits#stuck()}, or is being
+         * processed while the backlog that feeds it shrinks.
+         */
         BURST,
         /** Events are late and the lag is not shrinking, or no node is processing them. An operator should act. */
         STUCK

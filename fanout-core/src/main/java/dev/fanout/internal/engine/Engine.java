@@ -95,6 +95,7 @@ public final class Engine<T> {
         ConsumerOutagePublisher consumerOutagePublisher = new ConsumerOutagePublisher(store);
         this.lagMonitor = new LagMonitor(
                 store.distances(),
+                this::layout,
                 childRegistry::declares,
                 notificationRouter::isLost,
                 engineConfig.lagLimits(),

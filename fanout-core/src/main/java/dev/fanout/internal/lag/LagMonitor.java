@@ -19,16 +19,19 @@ import dev.fanout.spi.Distances.Failed;
 import dev.fanout.spi.Distances.Lane;
 import dev.fanout.spi.Distances.Place;
 import dev.fanout.spi.Distances.Reading;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -54,6 +57,7 @@ public final class LagMonitor implements Worker {
     private static final int MAX_LOGGED = 5;
 
     private final Distances distances;
+    private final Supplier<Optional<Layout>> layout;
     private final Predicate<Place> known;
     private final ListenOutageDetector listenOutageDetector;
     private final LagLimits limits;
@@ -76,12 +80,14 @@ public final class LagMonitor implements Worker {
     /**
      * Creates a monitor without readings.
      *
+     * @param layout the streams and children; empty before the store is open
      * @param known whether this process declares a child
      * @param listenLost whether this process has lost its LISTEN connection
      * @param warnings the throttle whose summaries the monitor flushes
      */
     public LagMonitor(
             Distances distances,
+            Supplier<Optional<Layout>> layout,
             Predicate<Place> known,
             BooleanSupplier listenLost,
             LagLimits limits,
@@ -95,6 +101,7 @@ public final class LagMonitor implements Worker {
         this.leaseLength = settings.leaseLength();
         this.hosts = new UnownedChildFinder(leaseLength);
         this.distances = distances;
+        this.layout = layout;
         this.known = known;
         this.listenOutageDetector = new ListenOutageDetector(listenLost, limits.late());
         this.limits = limits;
@@ -194,29 +201,33 @@ public final class LagMonitor implements Worker {
     /** Reads and classifies the current lag. */
     public Status read() {
         try {
-            return classify(distances.read());
+            Reading reading = distances.read();
+            return classify(reading, layout.get().orElseGet(() -> new Layout(List.of(), List.of())));
         } catch (StoreUnavailableException down) {
             listenOutageDetector.outage();
             throw down;
         }
     }
 
-    private synchronized Status classify(Reading reading) {
+    private synchronized Status classify(Reading reading, Layout current) {
         // Read the clock under the lock: concurrent readings can complete in either order.
         long now = platform.nanoTime();
         Set<String> stuck = new HashSet<>(hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now));
         stuck.addAll(consumerOutagePublisher.starved(reading.places(), now));
+        Pipeline pipeline = new Pipeline(current, reading, this::isDraining);
         Status status = new Status(
-                reading.lanes().stream().map(lane -> classify(lane, now)).toList(),
+                reading.lanes().stream()
+                        .map(lane -> classify(lane, pipeline, now))
+                        .toList(),
                 reading.places().stream()
                         .filter(known)
-                        .map(place -> classify(place, stuck, now))
+                        .map(place -> classify(place, pipeline, stuck, now))
                         .toList(),
                 reading.historyFrom(),
                 listenOutageDetector.check(now),
                 reading.places().stream()
                         .filter(known.negate())
-                        .map(place -> classify(place, stuck, now))
+                        .map(place -> classify(place, pipeline, stuck, now))
                         .toList());
         Set<String> there = lags(status.lanes(), status.allChildren()).keySet();
         trends.keySet().retainAll(there);
@@ -232,8 +243,9 @@ public final class LagMonitor implements Worker {
                         && place.age().compareTo(leaseLength) > 0);
     }
 
-    private Status.Lane classify(Lane lane, long now) {
-        State state = lagTrend(Resource.LaneResource.name(lane.lane())).classify(now, lane.waiting(), lane.age());
+    private Status.Lane classify(Lane lane, Pipeline pipeline, long now) {
+        State state = lagTrend(Resource.LaneResource.name(lane.lane()))
+                .classify(now, pipeline.level(lane), lane.age(), pipeline.isUpstreamDraining(lane));
         return new Status.Lane(
                 lane.lane(),
                 new Lag(lane.waiting(), lane.age(), isAlive(lane, now) ? state : State.STUCK),
@@ -248,8 +260,8 @@ public final class LagMonitor implements Worker {
         return now - lastRelayPolls.computeIfAbsent(lane.lane(), first -> now) < relayTimeout;
     }
 
-    private Status.Child classify(Place place, Set<String> stuck, long now) {
-        Lag lag = lag(place, now);
+    private Status.Child classify(Place place, Pipeline pipeline, Set<String> stuck, long now) {
+        Lag lag = lag(place, pipeline, now);
         Counts counts = place.cursor().counts();
         return new Status.Child(
                 place.child(),
@@ -270,15 +282,10 @@ public final class LagMonitor implements Worker {
                 place.drill());
     }
 
-    /**
-     * A partition's share of a rebuild's remaining work also changes with the other partitions, so the trend uses only
-     * what this partition has examined.
-     */
-    private Lag lag(Place place, long now) {
+    private Lag lag(Place place, Pipeline pipeline, long now) {
         Duration age = age(place, now);
-        long level = place.due() - place.ofHistory().examined();
         State state = lagTrend(Resource.PartitionResource.name(place.child(), place.partition()))
-                .classify(now, level, age);
+                .classify(now, Pipeline.level(place), age, pipeline.isUpstreamDraining(place));
         return new Lag(place.due() + place.ofHistory().unfilled(), age, state);
     }
 
@@ -298,6 +305,11 @@ public final class LagMonitor implements Worker {
             return Duration.ofNanos(now - known.since());
         }
         return place.age();
+    }
+
+    private boolean isDraining(String resource) {
+        LagTrend trend = trends.get(resource);
+        return trend != null && trend.isDraining();
     }
 
     private LagTrend lagTrend(String resource) {

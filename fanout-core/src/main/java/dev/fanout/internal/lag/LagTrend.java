@@ -15,6 +15,8 @@ import java.util.Deque;
  * second although the child makes progress. The backlog is shrinking if it is smaller than half the stuck limit ago.
  * The previous reading would be too recent, because a backlog that shrinks over minutes can grow within seconds. With
  * half the limit, a second burst looks like growth for only half the time needed to become STUCK.
+ * <p>A burst passes through several stages, and piles up before the slowest. A stage whose backlog grows is therefore
+ * not STUCK as long as it makes progress and the work that has yet to reach it is running out.
  */
 final class LagTrend {
 
@@ -26,8 +28,18 @@ final class LagTrend {
     private final Deque<Sample> samples = new ArrayDeque<>();
     private State state = State.OK;
     private long fellAt;
+    private boolean shrinking;
 
-    private record Sample(long at, long events) {}
+    /**
+     * The counts of one reading, each relative to any baseline: only changes matter.
+     *
+     * @param events the backlog
+     * @param eventual the backlog, including the events that are known to join it later
+     * @param done the events processed so far
+     */
+    record Level(long events, long eventual, long done) {}
+
+    private record Sample(long at, Level level) {}
 
     LagTrend(LagLimits limits) {
         this.limits = limits;
@@ -38,29 +50,35 @@ final class LagTrend {
      * Classifies a reading.
      *
      * @param now the time on a monotonic clock
-     * @param events the backlog, relative to any baseline: only its changes matter
      * @param age the age of the oldest pending event
+     * @param upstreamDraining whether a stage that feeds this one {@linkplain #isDraining() is draining}
      */
-    State classify(long now, long events, Duration age) {
+    State classify(long now, Level level, Duration age, boolean upstreamDraining) {
         boolean late = isLate(age);
         evictSamples(now);
-        if (!late || isFalling(events)) {
+        Sample first = samples.peekFirst();
+        Level before = first == null ? level : first.level();
+        boolean progressing = level.done() > before.done();
+        shrinking = level.events() < before.events() || (progressing && level.eventual() < before.eventual());
+        if (!late || first == null || shrinking || (progressing && upstreamDraining)) {
             fellAt = now;
         }
-        addSample(now, events);
+        addSample(now, level);
         state = !late ? State.OK : now - fellAt < limits.stuck().toNanos() ? State.BURST : State.STUCK;
         return state;
+    }
+
+    /**
+     * Returns whether the last reading showed a late backlog that is shrinking. MUST NOT depend on other stages: a lane
+     * and a child that forwards into it feed each other, and would keep each other from ever becoming STUCK.
+     */
+    boolean isDraining() {
+        return state != State.OK && shrinking;
     }
 
     private boolean isLate(Duration age) {
         Duration limit = state == State.OK ? limits.late() : limits.late().dividedBy(2);
         return age.compareTo(limit) > 0;
-    }
-
-    /** The first reading counts as falling. */
-    private boolean isFalling(long events) {
-        Sample before = samples.peekFirst();
-        return before == null || events < before.events();
     }
 
     /** Keeps the newest sample that is old enough to compare with, and all later ones. */
@@ -74,10 +92,10 @@ final class LagTrend {
         }
     }
 
-    private void addSample(long now, long events) {
+    private void addSample(long now, Level level) {
         Sample last = samples.peekLast();
         if (last == null || now - last.at() >= span / SAMPLES) {
-            samples.addLast(new Sample(now, events));
+            samples.addLast(new Sample(now, level));
         }
     }
 }

@@ -25,12 +25,19 @@ class LagTrendTest {
         List<State> changes = new ArrayList<>();
         for (int at = 0; at < seconds; at += EVERY, second += EVERY) {
             State state = lagTrend.classify(
-                    second * 1_000_000_000, events.applyAsLong(at), Duration.ofSeconds(late.applyAsLong(at)));
+                    second * 1_000_000_000,
+                    level(events.applyAsLong(at)),
+                    Duration.ofSeconds(late.applyAsLong(at)),
+                    false);
             if (changes.isEmpty() || changes.get(changes.size() - 1) != state) {
                 changes.add(state);
             }
         }
         return changes;
+    }
+
+    private static LagTrend.Level level(long events) {
+        return new LagTrend.Level(events, events, 0);
     }
 
     private List<State> deep(int seconds, LongUnaryOperator events) {
@@ -88,7 +95,7 @@ class LagTrendTest {
     @Test
     void who_asks_often_hears_the_same() {
         for (int i = 0; i < 2_000; i++) {
-            lagTrend.classify(second * 1_000_000_000 + i * 20_000_000L, 7, LATE);
+            lagTrend.classify(second * 1_000_000_000 + i * 20_000_000L, level(7), LATE, false);
         }
         second += 40;
         assertThat(deep(20, at -> 7)).containsExactly(State.BURST);
