@@ -22,9 +22,9 @@ final class PlannerSettings {
 
     private static final String DEFAULTS = new Statements(new SchemaName("fanout")).get("jdbc/plan-per-call") + ";\n";
 
-    /** probe-outbox is exempt: a polling relay sends it often, and its function has SET clauses. */
+    /** The exempt statements call functions that apply their own settings. */
     private static final Pattern PLANNED =
-            Pattern.compile("/\\* fanout (?!probe-outbox )[a-z-]+ \\*/ (select|with|insert|update|delete)\\b");
+            Pattern.compile("/\\* fanout (?!probe-outbox |publish-few |begin-publication )[a-z-]+ \\*/ (select|with|insert|update|delete)\\b");
 
     private static final String OWN_SETTINGS = "set_config('jit'";
 

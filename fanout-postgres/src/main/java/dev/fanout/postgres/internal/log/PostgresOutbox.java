@@ -29,11 +29,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Moves events from the outbox to the log. A poll publishes with one statement and one snapshot, in a transaction of
+ * Moves events from the outbox to the log. A poll selects its rows with one snapshot, in a transaction of
  * one round trip ({@link PipelinedTransactions}).
  *
- * <p>The transaction applies its settings, compares the log's tails with the relay's cached ones, runs {@code
- * publish.sql} and {@code keep-frontier.sql}, and checks the lease (the fence). It aborts in two cases:
+ * <p>The transaction applies its settings, compares the log's tails with the relay's cached ones, publishes,
+ * stores the frontier, and checks the lease (the fence). It aborts in two cases:
  *
  * <ul>
  * <li>The fence finds no row, so another node owns the lane ({@link FencedException}).
@@ -46,6 +46,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * publication as a whole, and its rows are back in the outbox. The exception is a publication that assigns tenant
  * sequence numbers.
  *
+ * <p>{@code publish.sql} has a low cost per row, but its plan is expensive to start. A poll therefore tries {@code
+ * publish-few.sql} first, unless the lane's last publication was large.
+ *
  * <p>An idle relay polls often and usually finds nothing. A poll that expects no rows therefore starts with a probe
  * that locks and writes nothing. The publication follows, with its own snapshot, only if the probe finds a row.
  */
@@ -54,6 +57,12 @@ public final class PostgresOutbox implements Outbox {
     /** The number of publications on a lane between two deletions of old frontier rows. */
     private static final int PRUNE_EVERY = 128;
 
+    /** The most rows that {@code publish-few.sql} takes. From here on, {@code publish.sql} is cheaper. */
+    private static final int FEW = 8;
+
+    /** The opening of an implicit transaction. A publication omits it, because its first statement does that work. */
+    private static final String IMPLICIT = "jdbc/begin-step";
+
     private final StoreContext storeContext;
     private final Sessions sessions;
     private final PipelinedTransactions transactions;
@@ -61,6 +70,9 @@ public final class PostgresOutbox implements Outbox {
     private final TenantSequenceLanes tenantSequenceLanes;
     private final TenantNotifyDebouncer tenantNotifications;
     private final Map<Integer, Integer> unpruned = new ConcurrentHashMap<>();
+
+    /** The lanes whose last publication had more than {@link #FEW} rows. */
+    private final Set<Integer> busyLanes = ConcurrentHashMap.newKeySet();
 
     public PostgresOutbox(StoreContext storeContext, TenantNotifyDebouncer tenantNotifications) {
         this.storeContext = storeContext;
@@ -111,62 +123,96 @@ public final class PostgresOutbox implements Outbox {
     }
 
     private Publication publishRows(Request request, Frontier scanFrom) {
-        boolean numbered = tenantSequenceLanes.isEnabled(request.lease(), request.lane());
-        String publish = numbered ? "log/publish-numbered" : "log/publish";
+        int lane = request.lane();
+        boolean numbered = tenantSequenceLanes.isEnabled(request.lease(), lane);
+        Optional<Publication> few =
+                numbered || busyLanes.contains(lane) ? Optional.empty() : publishFew(request, scanFrom);
+        Publication publication = few.orElseGet(() -> publishBatch(request, scanFrom, numbered));
+        if (publication.placed().size() > FEW) {
+            busyLanes.add(lane);
+        } else {
+            busyLanes.remove(lane);
+        }
+        return publication;
+    }
+
+    /** Returns {@code Optional.empty()}, and publishes nothing, if more than {@link #FEW} rows are due. */
+    private Optional<Publication> publishFew(Request request, Frontier scanFrom) {
+        String sql = statements.chain("log/publish-few", "log/end-publication");
+        return transactions.run("publishing", request.lease(), (connection, opening, openingResults) -> {
+            int skipped = openingResults(opening, openingResults);
+            try (PreparedStatement statement = prepare(connection, opening, sql)) {
+                Parameters parameters = bindTails(request.tails(), bindOpening(opening, statement))
+                        .add(request.lane())
+                        .add(scanFrom.mark())
+                        .add(lows(scanFrom))
+                        .add(highs(scanFrom))
+                        .add(request.limit())
+                        .add(FEW)
+                        .add(request.bytes())
+                        .add(request.withEvents());
+                bindEnd(request, parameters, connection);
+                ResultSet rows = MultiResults.of(statement).skip(skipped).rows();
+                return rows.isBeforeFirst() ? Optional.of(publication(rows, false, Set.of())) : Optional.empty();
+            }
+        });
+    }
+
+    private Publication publishBatch(Request request, Frontier scanFrom, boolean numbered) {
+        // Readers resume from a tenant sequence number. If a crash reassigned it, they would skip an event.
+        String sql = numbered
+                ? statements.chain(
+                        "log/begin-publication", "log/publish-numbered", "log/end-publication", "jdbc/commit-durably")
+                : statements.chain("log/begin-publication", "log/publish", "log/end-publication");
         Set<String> suppressedTenants = new HashSet<>();
         Publication publication =
                 transactions.run("publishing", request.lease(), (connection, opening, openingResults) -> {
-                    String sql = statements.chain(
-                            opening,
-                            "log/assert-tails",
-                            publish,
-                            "log/keep-frontier",
-                            "log/assert-timeline",
-                            "log/assert-origin",
-                            "log/assert-lease");
-                    // Readers resume from a tenant sequence number. If a crash reassigned it, they would skip an event.
-                    String durably = numbered ? ";\n" + statements.get("jdbc/commit-durably") : "";
-                    try (PreparedStatement statement = connection.prepareStatement(sql + durably)) {
-                        bind(request, scanFrom, statement);
+                    int skipped = openingResults(opening, openingResults) + 1;
+                    try (PreparedStatement statement = prepare(connection, opening, sql)) {
+                        Parameters parameters = bindTails(request.tails(), bindOpening(opening, statement))
+                                .add(request.lane())
+                                .add(scanFrom.mark())
+                                .add(request.limit())
+                                .add(lows(scanFrom))
+                                .add(highs(scanFrom))
+                                .add(request.lane())
+                                .add(request.limit())
+                                .add(request.limit())
+                                .add(request.bytes())
+                                .add(request.bytes())
+                                .add(request.withEvents());
+                        bindEnd(request, parameters, connection);
                         return publication(
-                                MultiResults.of(statement)
-                                        .skip(openingResults + 1)
-                                        .rows(),
-                                numbered,
-                                suppressedTenants);
+                                MultiResults.of(statement).skip(skipped).rows(), numbered, suppressedTenants);
                     }
                 });
         tenantNotifications.add(suppressedTenants);
         return publication;
     }
 
-    private void bind(Request request, Frontier scanFrom, PreparedStatement statement) throws SQLException {
-        int lane = request.lane();
-        // begin-step, begin-engine, and assert-tails
-        bindTails(request.tails(), Parameters.of(statement).add(storeContext.idleTimeout()))
-                // publish
-                .add(lane)
-                .add(scanFrom.mark())
-                .add(request.limit())
-                .add(lows(scanFrom))
-                .add(highs(scanFrom))
-                .add(lane)
-                .add(request.limit())
-                .add(request.limit())
-                .add(request.bytes())
-                .add(request.bytes())
-                .add(request.withEvents())
-                // keep-frontier
-                .add(lane)
+    private PreparedStatement prepare(Connection connection, String opening, String sql) throws SQLException {
+        return connection.prepareStatement(opening.equals(IMPLICIT) ? sql : statements.get(opening) + ";\n" + sql);
+    }
+
+    private Parameters bindOpening(String opening, PreparedStatement statement) throws SQLException {
+        Parameters parameters = Parameters.of(statement);
+        return opening.equals(IMPLICIT) ? parameters : parameters.add(storeContext.idleTimeout());
+    }
+
+    private static int openingResults(String opening, int results) {
+        return opening.equals(IMPLICIT) ? 0 : results;
+    }
+
+    private void bindEnd(Request request, Parameters parameters, Connection connection) throws SQLException {
+        parameters
+                .add(request.lease().resource())
+                .add(request.lease().node())
+                .add(request.lease().token())
+                .add(request.lane())
                 .add(request.frontier().mark())
                 .add(lows(request.frontier()))
                 .add(highs(request.frontier()))
-                .add(request.announce())
-                .add(storeContext.channelNames(statement.getConnection()).published())
-                // assert-lease
-                .add(request.lease().resource())
-                .add(request.lease().node())
-                .add(request.lease().token());
+                .add(request.announce() ? storeContext.channelNames(connection).published() : null);
     }
 
     private Publication publication(ResultSet rows, boolean numbered, Set<String> suppressedTenants)

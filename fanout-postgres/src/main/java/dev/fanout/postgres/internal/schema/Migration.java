@@ -39,6 +39,7 @@ record Migration(String version, String script, int checksum) {
         "V8__restores.sql",
         "V9__stable_plans.sql",
         TIMELINE_FALLBACK,
+        "V11__cheap_publication.sql",
     };
 
     static List<Migration> all() {
