@@ -3,8 +3,9 @@
 -- The delete uses the ctids of the selected rows. That needs no second index search, is not slowed by dead rows (a join grew
 -- from 54 to 259 ms under 240,000), and has only one possible plan (a range read the whole backlog each time where statistics
 -- said that there was none). A ctid cannot change meanwhile: outbox rows are never updated.
+-- Each partition carries its rows in arrays: joining the rows to their partitions would compare every row with every partition.
 -- committed_at never decreases within a partition: it is at least that of the last record. Positions follow ids, which follow versions within an entity.
-picked as materialized (
+picked as (
     select p.ctid
       from ((select o.ctid, o.id from ${schema}.outbox o where o.lane = ? and o.id > ? order by o.id limit ?)
             union all
@@ -17,18 +18,19 @@ picked as materialized (
     delete from ${schema}.outbox o
      where o.ctid = any (array(select p.ctid from picked p))
     returning o.id, o.event_seq, o.stream, o.partition
-), head as materialized (
-    select d.stream, d.partition, coalesce(h.position, -1) as position, h.committed_at
-      from (select distinct t.stream, t.partition from taken t) d
+), head as (
+    select d.stream, d.partition, d.ids, d.event_seqs, coalesce(h.position, -1) as position,
+           greatest(h.committed_at, (select pg_catalog.clock_timestamp())) as committed_at
+      from (select t.stream, t.partition, pg_catalog.array_agg(t.id order by t.id) as ids,
+                   pg_catalog.array_agg(t.event_seq order by t.id) as event_seqs
+              from taken t group by t.stream, t.partition) d
       left join lateral (select l.position, l.committed_at from ${schema}.log l
                           where l.stream = d.stream and l.partition = d.partition
                           order by l.position desc limit 1) h on true
 ), placed as materialized (
-    select t.id, t.event_seq, t.stream, t.partition,
-           h.position + row_number() over (partition by t.stream, t.partition order by t.id) as position,
-           greatest(h.committed_at, (select pg_catalog.clock_timestamp())) as committed_at
-      from taken t
-      join head h on h.stream = t.stream and h.partition = t.partition
+    select r.id, r.event_seq, h.stream, h.partition, h.position + r.nth as position, h.committed_at
+      from head h
+     cross join lateral unnest(h.ids, h.event_seqs) with ordinality r (id, event_seq, nth)
 ), seen as materialized (
     select pg_catalog.pg_snapshot_xmin(pg_catalog.pg_current_snapshot())::text::bigint as running,
            pg_catalog.pg_snapshot_xmax(pg_catalog.pg_current_snapshot())::text::bigint as xmax

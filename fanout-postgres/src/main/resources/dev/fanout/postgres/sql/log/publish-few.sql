@@ -1,4 +1,4 @@
--- Does the work of begin-publication.sql and publish.sql for a few rows, at a fraction of their fixed cost.
+-- Does the work of begin-publication.sql and publish.sql for a few rows, with one statement and smaller plans.
 -- Parameters: 1 streams (int[]) · 2 partitions (int[]) · 3 the cached tails (bigint[]) · 4 lane · 5 mark · 6 low[]
 --   · 7 high[] of the missing ranges · 8 limit · 9 the most rows to publish this way · 10 byte limit · 11 with events
 -- Returns the columns of publish.sql. Returns no row, and writes nothing, if more rows are due than parameter 9 allows.
