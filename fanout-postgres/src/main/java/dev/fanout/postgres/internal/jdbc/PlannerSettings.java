@@ -23,8 +23,8 @@ final class PlannerSettings {
     private static final String DEFAULTS = new Statements(new SchemaName("fanout")).get("jdbc/plan-per-call") + ";\n";
 
     /** The exempt statements call functions that apply their own settings. */
-    private static final Pattern PLANNED =
-            Pattern.compile("/\\* fanout (?!probe-outbox |publish-few |begin-publication )[a-z-]+ \\*/ (select|with|insert|update|delete)\\b");
+    private static final Pattern PLANNED = Pattern.compile(
+            "/\\* fanout (?!probe-outbox |publish-few |begin-publication )[a-z-]+ \\*/ (select|with|insert|update|delete)\\b");
 
     private static final String OWN_SETTINGS = "set_config('jit'";
 

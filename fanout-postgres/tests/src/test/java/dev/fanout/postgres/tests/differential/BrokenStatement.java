@@ -18,8 +18,8 @@ enum BrokenStatement {
     NO_CHECK_OF_THE_TAIL(
             2,
             "a relay publishes although the log has lost what it remembers",
-            "where coalesce(h.position + 1, 0) < r.tail",
-            "where r.tail < 0"),
+            "publish_few(?, ?, ?,",
+            "publish_few(?, ?, (?::bigint[])[1:0],"),
 
     STEP_WITHOUT_THE_COMPARISON(
             8,
