@@ -29,9 +29,7 @@ with changed as (
     insert into ${schema}.event (entity_no, version, id, size, type, deleted, streams, payload, headers)
     select c.no, c.version, ?, ?, ?, c.deleted, array[?::integer], ?::jsonb, ?::jsonb from changed c
     returning seq, version
-), queued as (
-    insert into ${schema}.outbox (id, event_seq, lane, stream, partition)
-    select ${schema}.outbox_id(?), w.seq, ?, ?, ? from written w
-    returning 1
 )
-select (select w.version from written w), ${schema}.wake(?, ?, ?) from queued
+insert into ${schema}.outbox (id, event_seq, lane, stream, partition)
+select ${schema}.outbox_id(?), w.seq, ?, ?, ? from written w
+returning (select w.version from written w), ${schema}.wake(?, ?, ?)
