@@ -24,7 +24,7 @@ import java.util.List;
  * Writes a checkpoint that changes more than the cursor and gates. Sends only the statements it needs, in one round
  * trip.
  *
- * <p>{@code advance-many.sql} fences, compares and writes, as for every checkpoint. Forwarding comes after it, so that
+ * <p>{@code advance-one.sql} fences, compares and writes, as for every checkpoint. Forwarding comes after it, so that
  * the transaction has an id before it draws outbox ids. Lost events are recorded before it, to keep the lock order used
  * when an epoch ends: attachment first, then leases.
  */
@@ -76,7 +76,7 @@ final class AdvanceCall {
         List<String> names = new ArrayList<>();
         names.add(opening);
         addIf(recordsLoss(), "cursor/mark-rebuild", names);
-        names.add("cursor/advance-many");
+        names.add("cursor/advance-one");
         addIf(!blocked.isEmpty(), "cursor/park-entities", names);
         addIf(!parked.isEmpty(), "cursor/park-events", names);
         addIf(!forwarded.isEmpty(), "cursor/forward", names);
@@ -103,8 +103,8 @@ final class AdvanceCall {
         for (String name : names.subList(1, names.size())) {
             multiResults.skip(1);
             switch (name) {
-                case "cursor/advance-many" ->
-                    verdict = AdvanceManyCall.verdicts(multiResults.rows()).get(0);
+                case "cursor/advance-one" ->
+                    verdict = cursor.verdicts(multiResults.rows()).get(0);
                 case "cursor/forward" -> forwardedCount = multiResults.number();
                 default -> {}
             }

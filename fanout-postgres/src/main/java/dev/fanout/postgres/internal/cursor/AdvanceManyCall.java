@@ -13,14 +13,17 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 
 /**
- * Writes the checkpoints of one or more children with {@code advance-many.sql}. Each is fenced and compared separately.
+ * Writes one checkpoint with {@code advance-one.sql}, or those of several children with {@code advance-many.sql}. Each
+ * is fenced and compared separately.
  */
 final class AdvanceManyCall {
 
@@ -37,6 +40,15 @@ final class AdvanceManyCall {
         BOUND
     }
 
+    private static final List<ToLongFunction<Counts>> COUNTS = List.of(
+            Counts::applied,
+            Counts::gated,
+            Counts::skipped,
+            Counts::filtered,
+            Counts::parked,
+            Counts::discarded,
+            Counts::lost);
+
     private final StoreContext storeContext;
     private final List<Advance> checkpoints;
     private final Wait wait;
@@ -47,96 +59,126 @@ final class AdvanceManyCall {
         this.wait = wait;
     }
 
+    private String name() {
+        return isSingle() ? "cursor/advance-one" : "cursor/advance-many";
+    }
+
+    private boolean isSingle() {
+        return checkpoints.size() == 1;
+    }
+
     /** Returns the outcome of each checkpoint, in order. */
     List<Verdict> run(Connection connection, String opening, int openingResults) throws SQLException {
-        boolean bound = wait == Wait.BOUND;
-        String sql = bound
-                ? storeContext.statements().chain(opening, "cursor/bound-lock-wait", "cursor/advance-many")
-                : storeContext.statements().chain(opening, "cursor/advance-many");
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+        try (PreparedStatement statement =
+                connection.prepareStatement(storeContext.statements().chain(opening, name()))) {
             bind(Parameters.of(statement).add(storeContext.idleTimeout()));
-            return verdicts(MultiResults.of(statement)
-                    .skip(openingResults + (bound ? 1 : 0))
-                    .rows());
+            return verdicts(MultiResults.of(statement).skip(openingResults).rows());
         }
     }
 
-    /** Reads the outcome of each checkpoint. */
-    static List<Verdict> verdicts(ResultSet rows) throws SQLException {
-        List<Verdict> verdicts = new ArrayList<>();
+    /** Reads the outcome of each checkpoint. A fenced checkpoint has no row. */
+    List<Verdict> verdicts(ResultSet rows) throws SQLException {
+        List<Verdict> verdicts = new ArrayList<>(Collections.nCopies(checkpoints.size(), Verdict.FENCED));
         while (rows.next()) {
-            Verdict refused = rows.getBoolean(1) ? Verdict.COMMITS_LOST : Verdict.FENCED;
-            verdicts.add(rows.getBoolean(2) ? Verdict.WRITTEN : refused);
+            verdicts.set(rows.getInt(1), rows.getBoolean(2) ? Verdict.WRITTEN : Verdict.COMMITS_LOST);
         }
         return verdicts;
     }
 
     /** Adds the statement's parameters. */
     void bind(Parameters parameters) throws SQLException {
-        parameters
-                .add(ints(checkpoint -> checkpoint.attachment().no()))
-                .add(texts(checkpoint -> checkpoint.attachment().epoch()))
-                .add(texts(checkpoint -> checkpoint.lease().resource()))
-                .add(longs(checkpoint -> checkpoint.lease().node()))
-                .add(longs(checkpoint -> checkpoint.lease().token()))
-                .add(ints(checkpoint -> checkpoint.attachment().stream()))
-                .add(ints(Advance::partition))
-                .add(longs(checkpoint -> checkpoint.to().step()))
-                .add(longs(checkpoint -> checkpoint.to().position()));
-        for (ToLongFunction<Counts> count : List.<ToLongFunction<Counts>>of(
-                Counts::applied,
-                Counts::gated,
-                Counts::skipped,
-                Counts::filtered,
-                Counts::parked,
-                Counts::discarded,
-                Counts::lost)) {
-            parameters.add(longs(checkpoint -> count.applyAsLong(checkpoint.to().counts())));
+        addInts(parameters, checkpoint -> checkpoint.attachment().no());
+        addTexts(parameters, checkpoint -> checkpoint.attachment().epoch());
+        addTexts(parameters, checkpoint -> checkpoint.lease().resource());
+        addLongs(parameters, checkpoint -> checkpoint.lease().node());
+        addLongs(parameters, checkpoint -> checkpoint.lease().token());
+        addInts(parameters, checkpoint -> checkpoint.attachment().stream());
+        addInts(parameters, Advance::partition);
+        addLongs(parameters, checkpoint -> checkpoint.to().step());
+        addLongs(parameters, checkpoint -> checkpoint.to().position());
+        for (ToLongFunction<Counts> count : COUNTS) {
+            addLongs(parameters, checkpoint -> count.applyAsLong(checkpoint.to().counts()));
         }
-        parameters
-                .add(longs(checkpoint -> checkpoint.from().step()))
-                .add(longs(checkpoint -> checkpoint.from().position()))
-                .add(longs(
-                        checkpoint -> checkpoint.last().map(LogRecord::position).orElse(-1L)))
-                .add(longs(checkpoint -> checkpoint
+        addLongs(parameters, checkpoint -> checkpoint.from().step());
+        addLongs(parameters, checkpoint -> checkpoint.from().position());
+        addLongs(
+                parameters,
+                checkpoint -> checkpoint.last().map(LogRecord::position).orElse(-1L));
+        addLongs(
+                parameters,
+                checkpoint -> checkpoint
                         .last()
                         .map(record -> EventRowMapper.micros(record.committedAt()))
-                        .orElse(0L)))
-                .add(texts(checkpoint -> checkpoint
+                        .orElse(0L));
+        addTexts(
+                parameters,
+                checkpoint -> checkpoint
                         .last()
                         .map(record -> record.event().id().toString())
-                        .orElse(null)));
-        bindGates(parameters, Advance::gates);
-        bindGates(parameters, Advance::passed);
+                        .orElse(null));
+        addInts(parameters, IntStream.range(0, checkpoints.size()).toArray());
+        addGateRanges(parameters, Advance::gates);
+        addGateRanges(parameters, Advance::passed);
+        parameters.add(wait == Wait.BOUND);
+        addGates(parameters, Advance::gates);
+        addGates(parameters, Advance::passed);
     }
 
-    private void bindGates(Parameters parameters, Function<Advance, Map<Long, Long>> which) throws SQLException {
+    /** Adds each checkpoint's first and last index, from 1, in the arrays of {@link #addGates}. */
+    private void addGateRanges(Parameters parameters, Function<Advance, Map<Long, Long>> which) throws SQLException {
+        int[] first = new int[checkpoints.size()];
+        int[] last = new int[checkpoints.size()];
+        int count = 0;
+        for (int i = 0; i < checkpoints.size(); i++) {
+            first[i] = count + 1;
+            count += which.apply(checkpoints.get(i)).size();
+            last[i] = count;
+        }
+        addInts(parameters, first);
+        addInts(parameters, last);
+    }
+
+    private void addGates(Parameters parameters, Function<Advance, Map<Long, Long>> which) throws SQLException {
         int count = checkpoints.stream()
                 .mapToInt(checkpoint -> which.apply(checkpoint).size())
                 .sum();
-        int[] numbers = new int[count];
         long[] entities = new long[count];
         long[] versions = new long[count];
         int set = 0;
-        for (int i = 0; i < checkpoints.size(); i++) {
-            for (Map.Entry<Long, Long> gate : which.apply(checkpoints.get(i)).entrySet()) {
-                numbers[set] = i + 1;
+        for (Advance checkpoint : checkpoints) {
+            for (Map.Entry<Long, Long> gate : which.apply(checkpoint).entrySet()) {
                 entities[set] = gate.getKey();
                 versions[set++] = gate.getValue();
             }
         }
-        parameters.add(numbers).add(entities).add(versions);
+        parameters.add(entities).add(versions);
     }
 
-    private int[] ints(ToIntFunction<Advance> of) {
-        return checkpoints.stream().mapToInt(of).toArray();
+    private void addInts(Parameters parameters, ToIntFunction<Advance> of) throws SQLException {
+        addInts(parameters, checkpoints.stream().mapToInt(of).toArray());
     }
 
-    private long[] longs(ToLongFunction<Advance> of) {
-        return checkpoints.stream().mapToLong(of).toArray();
+    private void addInts(Parameters parameters, int[] values) throws SQLException {
+        if (isSingle()) {
+            parameters.add(values[0]);
+        } else {
+            parameters.add(values);
+        }
     }
 
-    private String[] texts(Function<Advance, String> of) {
-        return checkpoints.stream().map(of).toArray(String[]::new);
+    private void addLongs(Parameters parameters, ToLongFunction<Advance> of) throws SQLException {
+        if (isSingle()) {
+            parameters.add(of.applyAsLong(checkpoints.get(0)));
+        } else {
+            parameters.add(checkpoints.stream().mapToLong(of).toArray());
+        }
+    }
+
+    private void addTexts(Parameters parameters, Function<Advance, String> of) throws SQLException {
+        if (isSingle()) {
+            parameters.add(of.apply(checkpoints.get(0)));
+        } else {
+            parameters.add(checkpoints.stream().map(of).toArray(String[]::new));
+        }
     }
 }

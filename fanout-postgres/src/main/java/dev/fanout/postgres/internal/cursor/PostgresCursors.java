@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A checkpoint that changes only the cursor and gates takes one round trip, and shares its commit with concurrent
  * ones ({@link CheckpointBatcher}). Any other takes two ({@link AdvanceCall}): BEGIN with all statements, and then,
- * depending on their results, COMMIT or ROLLBACK. Both use the same statement, which rejects the checkpoint in two
+ * depending on their results, COMMIT or ROLLBACK. Both use the same SQL, which rejects the checkpoint in two
  * cases:
  *
  * <ul>

@@ -5,7 +5,7 @@
 --   (insert)
 -- Locks: the new rows; instance and entity FOR KEY SHARE through the foreign keys, which blocks no append and no change
 --   of an instance
--- MUST follow advance-many.sql and lock-queue-instances.sql in its transaction: only the partition's owner inserts its positions.
+-- MUST follow advance-one.sql and lock-queue-instances.sql in its transaction: only the partition's owner inserts its positions.
 -- Omits versions up to the highest in queue_delivered, so a repeat enqueues nothing twice or after a newer event of its
 -- entity. A removed instance receives nothing. MUST insert the items in position order, which is version order per
 -- entity, because the insert assigns their numbers.

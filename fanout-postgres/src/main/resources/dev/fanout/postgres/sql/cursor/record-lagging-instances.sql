@@ -2,7 +2,7 @@
 -- Parameters: 1 attachment · 2 partition · 3 instances (bigint[]) · 4 positions (bigint[]) · 5 states (text[]) · 6 changes (bigint[]) ·
 --   7 attempts (integer[]) · 8 causes (text[])
 -- Writes: queue_behind · Locks: those rows · Index: queue_behind_pkey
--- MUST follow advance-many.sql in its transaction.
+-- MUST follow advance-one.sql in its transaction.
 insert into ${schema}.queue_behind as b (attachment, partition, instance, position, state, change, attempts, cause)
 select p.attachment, p.partition, n.instance, n.position, n.state, n.change, n.attempts, n.cause
   from (select ?::integer as attachment, ?::integer as partition) p

@@ -1,7 +1,7 @@
 -- Removes blocked events that have been evaluated, and unblocks entities that have none left.
 -- Parameters: 1 instances (bigint[]) · 2 entities (bigint[]) · 3 up to which versions (bigint[])
 -- Writes: queue_undecided, queue_block, by primary key · Locks: those rows
--- MUST follow advance-many.sql and lock-queue-instances.sql in its transaction.
+-- MUST follow advance-one.sql and lock-queue-instances.sql in its transaction.
 with decided as materialized (
     select * from unnest(?::bigint[], ?::bigint[], ?::bigint[]) n (instance, entity_no, up_to)
 ), events as (

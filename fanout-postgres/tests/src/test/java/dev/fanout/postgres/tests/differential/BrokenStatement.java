@@ -24,20 +24,20 @@ enum BrokenStatement {
     STEP_WITHOUT_THE_COMPARISON(
             8,
             "a step is written although the ledger does not stand where it begins",
-            "where coalesce(h.step, 0) = s.from_step and coalesce(h.position, 0) = s.from_position",
+            "where coalesce(s.stored_step, 0) = s.from_step and coalesce(s.stored_position, 0) = s.from_position",
             "where true"),
 
     STALE_STEP(
             1,
             "who has lost the lease moves the cursor",
-            "on l.resource = s.resource and l.node = s.node and l.token = s.token",
-            "on l.resource = s.resource"),
+            "where l.resource = s.resource and l.node = s.node and l.token = s.token",
+            "where l.resource = s.resource"),
 
     EPOCH_IGNORED(
             1,
             "an attachment that is over moves the cursor",
-            "a.epoch = s.epoch and a.detached_at is null",
-            "a.no = s.attachment"),
+            "s.epoch = (select a.epoch from \"fanout\".attachment a where a.no = s.attachment and a.detached_at is null)",
+            "s.epoch is not null"),
 
     TAIL_IGNORED(
             6,

@@ -187,6 +187,8 @@ class StatementFilesTest {
         database.execute("vacuum analyze");
 
         return Stream.of(
+                        "cursor/advance-one",
+                        "cursor/advance-many",
                         "cursor/enqueue",
                         "queue/claim-in-bulk",
                         "queue/claim-singly",
