@@ -30,6 +30,17 @@ public interface Wakes {
          */
         void appended(int lane);
 
+        /**
+         * Called in place of {@link #appended(int)} when the store knows which transaction committed the rows. The
+         * default calls that method.
+         *
+         * @param lane the lane
+         * @param transaction the transaction's id, comparable with {@link Outbox.Publication#running()}
+         */
+        default void appended(int lane, long transaction) {
+            appended(lane);
+        }
+
         /** Called when another node has published records. */
         void published();
 

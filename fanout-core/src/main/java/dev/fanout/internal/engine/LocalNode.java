@@ -16,6 +16,7 @@ import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.lag.LagMonitor;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.rebuild.RebuildWorkerFactory;
+import dev.fanout.internal.relay.RelayWorker;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.SafeLogger;
@@ -238,7 +239,12 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     @Override
     public void appended(int lane) {
-        relays.notified(lane, WakeSource.NOTIFICATION);
+        appended(lane, RelayWorker.UNKNOWN_TRANSACTION);
+    }
+
+    @Override
+    public void appended(int lane, long transaction) {
+        relays.notified(lane, transaction);
     }
 
     @Override

@@ -20,8 +20,8 @@ final class LocalRelays {
 
     private record Relay(int lane, RelayWorker worker, WorkerRunner workerRunner) {
 
-        void notified(WakeSource source) {
-            if (worker.notified(source)) {
+        void notified(WakeSource source, long transaction) {
+            if (worker.notified(source, transaction)) {
                 workerRunner.signal();
             }
         }
@@ -72,14 +72,14 @@ final class LocalRelays {
 
     /** Wakes all relays after a commit in an unknown lane. */
     void notified(WakeSource source) {
-        relays.values().forEach(relay -> relay.notified(source));
+        relays.values().forEach(relay -> relay.notified(source, RelayWorker.UNKNOWN_TRANSACTION));
     }
 
-    /** Wakes the relay of a lane after a commit. */
-    void notified(int lane, WakeSource source) {
+    /** Wakes the relay of a lane after the notification of a commit. */
+    void notified(int lane, long transaction) {
         Relay relay = relays.get(Resource.LaneResource.name(lane));
         if (relay != null) {
-            relay.notified(source);
+            relay.notified(WakeSource.NOTIFICATION, transaction);
         }
     }
 

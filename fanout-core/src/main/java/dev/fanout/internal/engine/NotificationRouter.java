@@ -119,6 +119,11 @@ public final class NotificationRouter implements Wakes.Hearer {
     }
 
     @Override
+    public void appended(int lane, long transaction) {
+        forward(receiver -> receiver.appended(lane, transaction));
+    }
+
+    @Override
     public void published() {
         forward(Wakes.Hearer::published);
     }

@@ -30,7 +30,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +49,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The relay puts published records into the {@link LogCache} if a local cursor is near the tail.
  */
 public final class RelayWorker implements Worker {
+
+    /** Stands for the transaction of a signal that names none. Such a signal always causes a poll. */
+    public static final long UNKNOWN_TRANSACTION = Long.MAX_VALUE;
+
+    private static final long NO_SIGNAL = Long.MIN_VALUE;
 
     private static final SafeLogger LOG = SafeLogger.of(RelayWorker.class);
 
@@ -76,7 +80,10 @@ public final class RelayWorker implements Worker {
     private final LeaseGuard leaseGuard;
     private final BooleanSupplier othersListen;
 
-    private final AtomicReference<@Nullable WakeSource> woken = new AtomicReference<>();
+    /** The highest transaction id signalled since the last step began. */
+    private final AtomicLong signalled = new AtomicLong(NO_SIGNAL);
+
+    private volatile WakeSource lastSource = WakeSource.POLL;
     private final AtomicLong hintedUntil;
     private final AtomicBoolean hintPending = new AtomicBoolean();
     private volatile boolean busy;
@@ -98,6 +105,8 @@ public final class RelayWorker implements Worker {
         private long nextPoll;
         /** Whether the last poll followed a local signal. */
         private boolean local;
+        /** The rows of all transactions below this id are published. */
+        private long publishedBelow;
 
         private boolean more;
         private boolean frontierDirty;
@@ -149,13 +158,15 @@ public final class RelayWorker implements Worker {
     /**
      * Signals that rows are committed.
      *
+     * @param transaction the id of the committed transaction, or {@link #UNKNOWN_TRANSACTION}
      * @return whether to run a step now; false for a busy relay, which polls soon anyway
      */
-    public boolean notified(WakeSource source) {
+    public boolean notified(WakeSource source, long transaction) {
         if (source == WakeSource.LOCAL) {
             hintedUntil.set(platform.nanoTime());
         }
-        woken.set(source);
+        lastSource = source;
+        signalled.accumulateAndGet(transaction, Math::max);
         return !busy;
     }
 
@@ -232,13 +243,16 @@ public final class RelayWorker implements Worker {
 
     private NextStep poll(CachedState state) {
         long begun = platform.nanoTime();
-        WakeSource notifiedBy = woken.getAndSet(null);
+        long transaction = signalled.getAndSet(NO_SIGNAL);
+        // A crash may reuse transaction ids. The listener then reconnects, and the poll that follows resets the bound.
+        WakeSource notifiedBy = transaction >= state.publishedBelow ? lastSource : null;
         if (notifiedBy == null && !isHinted() && begun - state.nextPoll < 0) {
             return NextStep.idleFor(Duration.ofNanos(state.nextPoll - begun));
         }
         state.nextPoll = begun;
         WakeSource source = notifiedBy != null ? notifiedBy : inferWakeSource(state, begun);
         // The notification of a commit that was signalled locally usually finds its rows published.
+        // Its transaction id does not prove that while an older transaction is running.
         boolean duplicate = notifiedBy == WakeSource.NOTIFICATION
                 && state.local
                 && begun - state.lastPoll < NOTIFICATION_DELAY.toNanos();
@@ -258,6 +272,7 @@ public final class RelayWorker implements Worker {
         state.lastPoll = begun;
         int rows = publication.placed().size();
         boolean full = rows >= settings.slabRecords();
+        state.publishedBelow = full ? 0 : publication.running();
         state.local = source == WakeSource.LOCAL;
         state.frontier.update(publication, full);
         if (rows > 0) {
@@ -281,7 +296,7 @@ public final class RelayWorker implements Worker {
         busy = scheduler.isBusy(now);
         state.more = full || (busy && rows > 0);
         // A signal that arrived while the relay was still busy has not requested a step.
-        return !busy && woken.get() != null ? NextStep.NOW : nextStep;
+        return !busy && signalled.get() != NO_SIGNAL ? NextStep.NOW : nextStep;
     }
 
     /** Stores the frontier if it has changed. A publication stores only the frontier that preceded it. */

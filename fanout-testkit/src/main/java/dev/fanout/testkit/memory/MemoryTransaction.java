@@ -75,7 +75,9 @@ public final class MemoryTransaction implements AutoCloseable {
         database.entities.commit(entities);
         database.outbox.commit(outbox);
         database.rows.commit(rows);
-        notifications.forEach(lane -> database.wakes.appended(lane));
+        for (int lane : notifications) {
+            id.ifPresentOrElse(known -> database.wakes.appended(lane, known), () -> database.wakes.appended(lane));
+        }
         return true;
     }
 

@@ -90,6 +90,10 @@ final class NotificationBus {
         enqueue(null, listener -> listener.appended(lane));
     }
 
+    void appended(int lane, long transaction) {
+        enqueue(null, listener -> listener.appended(lane, transaction));
+    }
+
     boolean needsWake(int lane, WakeMode mode) {
         return mode == WakeMode.ALWAYS || (mode == WakeMode.ADAPTIVE && !isLocked(lane));
     }

@@ -103,6 +103,11 @@ final class UnreliableWakes implements Wakes {
         }
 
         @Override
+        public void appended(int lane, long transaction) {
+            deliver(() -> delegate.appended(lane, transaction));
+        }
+
+        @Override
         public void published() {
             deliver(delegate::published);
         }

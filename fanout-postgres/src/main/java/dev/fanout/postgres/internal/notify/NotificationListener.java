@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,6 +53,8 @@ final class NotificationListener implements Runnable {
     private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration FIRST_RETRY = Duration.ofMillis(2);
     private static final Duration LAST_RETRY = Duration.ofMillis(250);
+
+    private static final Pattern TRANSACTION_ID = Pattern.compile("[0-9]{1,18}");
 
     private static final Logger LOG = LoggerFactory.getLogger(NotificationListener.class);
 
@@ -206,7 +209,7 @@ final class NotificationListener implements Runnable {
                 names.awaitRequests(), payload -> AwaitPayload.read(payload).ifPresent(receiver::called));
         channels.put(names.awaitReplies(), payload -> AwaitPayload.read(payload).ifPresent(receiver::answered));
         IntStream.range(0, Limits.LANES)
-                .forEach(lane -> channels.put(names.appended(lane), payload -> receiver.appended(lane)));
+                .forEach(lane -> channels.put(names.appended(lane), payload -> appended(lane, payload)));
         Connection connection =
                 storeContext.direct().open("listener", NETWORK_TIMEOUT).orElseThrow();
         return new ListenerSession(connection, storeContext.statements(), names, List.copyOf(channels.keySet()));
@@ -288,6 +291,15 @@ final class NotificationListener implements Runnable {
             LOG.debug("no privilege to terminate the wake lock's holder; the relay stays awake. lane={}", lane, e);
         }
         return true;
+    }
+
+    /** Dispatches an append notification. Its payload is the transaction id, or empty on an older schema. */
+    private void appended(int lane, String payload) {
+        if (TRANSACTION_ID.matcher(payload).matches()) {
+            receiver.appended(lane, Long.parseLong(payload));
+        } else {
+            receiver.appended(lane);
+        }
     }
 
     private void dispatch(List<Notice> notices) {
