@@ -52,17 +52,23 @@ final class DrainFigure implements Figure {
         bench.figures().add("drain.loop", rates.median(LOOP_BY_HAND), "events/s");
     }
 
-    /** A replication slot is not copied with a database, so each round fills its own backlog. */
     private static void measurePeer(Bench bench, Contender peer) throws SQLException {
+        // Not counted, as for fanout: the JVM is still compiling the peer's code.
+        drainPeer(bench, peer);
         List<Double> rates = new ArrayList<>();
         for (int round = 0; round < bench.form().drainRounds(); round++) {
-            rates.add(bench.fresh(peer, (way, database) -> {
-                way.fill(bench.form().drain());
-                settle(database);
-                return rate(way, bench.form().drain());
-            }));
+            rates.add(drainPeer(bench, peer));
         }
         bench.figures().add("drain." + peer.key(), Statistics.median(rates), "events/s");
+    }
+
+    /** A replication slot is not copied with a database, so each round fills its own backlog. */
+    private static double drainPeer(Bench bench, Contender peer) throws SQLException {
+        return bench.fresh(peer, (way, database) -> {
+            way.fill(bench.form().drain());
+            settle(database);
+            return rate(way, bench.form().drain());
+        });
     }
 
     private static void flatness(Bench bench) throws SQLException {
