@@ -1,4 +1,4 @@
--- Functions that reduce a publication to two or three statements.
+-- Functions that reduce a publication to two or three statements, and a payload for the wake notification.
 --
 -- With few rows, starting the executor costs more than the rows do. These functions therefore use small plans, and PL/pgSQL
 -- expressions where no table is read. Nodes of the previous release do not call them.
@@ -169,3 +169,17 @@ $$;
 -- privileges.
 grant execute on function ${schema}.assert_tails, ${schema}.begin_publication, ${schema}.publish_few, ${schema}.end_publication
    to public;
+
+-- wake() as in V1, whose rules still apply, with the transaction id as the payload. The relay ignores the notification of a
+-- transaction that ended before its last poll. Older nodes ignore the payload.
+create or replace function ${schema}.wake(p_key bigint, p_channel text, p_always boolean) returns boolean
+language sql volatile as $$
+    select case
+        when p_key is null then false
+        when p_always then pg_catalog.pg_notify(p_channel, pg_catalog.pg_current_xact_id()::text) is not null
+        when pg_catalog.pg_try_advisory_lock_shared(p_key) then
+            case when pg_catalog.pg_advisory_unlock_shared(p_key)
+                then pg_catalog.pg_notify(p_channel, pg_catalog.pg_current_xact_id()::text) is not null end
+        else false
+    end
+$$;
