@@ -20,6 +20,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +31,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @FanoutTest
 class PublicationTest {
@@ -320,6 +323,72 @@ class PublicationTest {
                         + " l.position) as before, e.version from fanout.log l join fanout.event e on e.seq ="
                         + " l.event_seq) o where before >= version"))
                 .isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 8, 9, 30})
+    void small_and_large_publications_return_the_same_records_as_the_log(int rows) throws Exception {
+        for (int round = 0; round < 2; round++) {
+            append(rows);
+
+            List<Placed> placed = parts.publish(lease, Frontier.START).placed();
+
+            assertThat(placed.stream().map(row -> row.record().orElseThrow()))
+                    .hasSize(rows)
+                    .containsExactlyElementsOf(read(parts.partition(0), (long) round * rows, 100, 1 << 20));
+        }
+        assertThat(database.number("select count(*) from fanout.frontier")).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 30})
+    void the_guards_hold_after_a_small_and_after_a_large_publication(int rows) throws Exception {
+        Lease stale = lease;
+        lease = parts.lease(Parts.LANE);
+        append(rows);
+        parts.publish(lease, Frontier.START);
+        append(rows);
+
+        assertThatThrownBy(() -> parts.publish(lease, Frontier.START, 100, Map.of(parts.partition(0), rows + 1L)))
+                .isInstanceOf(ForgottenException.class)
+                .hasMessageContaining("ends before " + rows + ", but was published up to " + (rows + 1));
+        assertThatThrownBy(() -> parts.publish(stale, Frontier.START)).isInstanceOf(FencedException.class);
+        for (String column : List.of("timeline", "table_oid", "database_oid")) {
+            String shift = "update fanout.incarnation set " + column + " = " + column + "::bigint + ?";
+            database.execute(shift, 1);
+            try {
+                assertThatThrownBy(() -> parts.publish(lease, Frontier.START))
+                        .as(column)
+                        .isInstanceOf(FencedException.class);
+            } finally {
+                database.execute(shift, -1);
+            }
+        }
+
+        assertThat(parts.publish(lease, Frontier.START, 100, Map.of(parts.partition(0), (long) rows))
+                        .placed())
+                .hasSize(rows);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 30})
+    void the_settings_of_a_publication_last_until_its_commit(int rows) throws Exception {
+        database.execute("create function require_settings() returns trigger language plpgsql as $$ begin"
+                + " assert (current_setting('synchronous_commit'), current_setting('jit'),"
+                + " current_setting('enable_seqscan')) = ('off', 'off', 'off'); return null; end $$");
+        try {
+            database.execute("create constraint trigger at_commit after insert on fanout.log initially deferred"
+                    + " for each row execute function require_settings()");
+            append(rows);
+
+            assertThat(parts.publish(lease, Frontier.START).placed()).hasSize(rows);
+        } finally {
+            database.execute("drop function require_settings cascade");
+        }
+    }
+
+    private void append(int rows) throws Exception {
+        parts.append(pool, Collections.nCopies(rows, "a0").toArray(String[]::new));
     }
 
     private void fill(int rows) {
