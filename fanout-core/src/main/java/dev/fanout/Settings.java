@@ -22,6 +22,7 @@ public final class Settings implements Cloneable {
     private int slabRecords = 4096;
     private int slabBytes = 4 << 20;
     private Duration linger = Duration.ofMillis(25);
+    private Duration checkpointInterval = Duration.ofMillis(200);
     private Duration retryBackoff = Duration.ofSeconds(1);
     private Duration retryBackoffCap = Duration.ofMinutes(1);
     private int payloadBytes = 1 << 20;
@@ -61,6 +62,10 @@ public final class Settings implements Cloneable {
             throw new IllegalArgumentException("linger " + linger + ": use zero or more");
         }
         Bounds.atMostOneYear("linger", linger);
+        if (Objects.requireNonNull(checkpointInterval, "checkpointInterval").isNegative()) {
+            throw new IllegalArgumentException("checkpointInterval " + checkpointInterval + ": use zero or more");
+        }
+        Bounds.atMostOneYear("checkpointInterval", checkpointInterval);
         if (leaseLength.toMillis() < 100 || leaseLength.compareTo(Duration.ofDays(1)) > 0) {
             throw new IllegalArgumentException("leaseLength " + leaseLength + ": use at least 100 ms, at most a day");
         }
@@ -223,6 +228,26 @@ public final class Settings implements Cloneable {
      */
     public Settings linger(Duration value) {
         return with(copy -> copy.linger = value);
+    }
+
+    /**
+     * {@return how long the checkpoint of an external projection may be deferred under sustained traffic} One
+     * checkpoint then covers many small batches, and a crash repeats the events of up to this long. Sporadic events are
+     * checkpointed immediately, and so is a child for which a caller waits in {@code awaitApplied}. Transactional
+     * projections, queues and child streams are not affected. Zero checkpoints every batch. The default is 200 ms.
+     */
+    public Duration checkpointInterval() {
+        return checkpointInterval;
+    }
+
+    /**
+     * Sets {@link #checkpointInterval()}.
+     *
+     * @param value the new value; may be zero
+     * @return a copy with the new value
+     */
+    public Settings checkpointInterval(Duration value) {
+        return with(copy -> copy.checkpointInterval = value);
     }
 
     /**

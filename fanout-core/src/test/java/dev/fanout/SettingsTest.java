@@ -45,12 +45,15 @@ class SettingsTest {
     }
 
     @Test
-    void nothing_may_be_zero_but_the_linger() {
+    void nothing_may_be_zero_but_the_linger_and_the_checkpoint_interval() {
         Settings defaults = Settings.defaults();
 
         assertThat(defaults.linger(Duration.ZERO).linger()).isZero();
+        assertThat(defaults.checkpointInterval(Duration.ZERO).checkpointInterval())
+                .isZero();
         for (Runnable use : Arrays.<Runnable>asList(
                 () -> defaults.linger(Duration.ofMillis(-1)),
+                () -> defaults.checkpointInterval(Duration.ofMillis(-1)),
                 () -> defaults.pollInterval(Duration.ZERO),
                 () -> defaults.awakeFor(Duration.ZERO),
                 () -> defaults.reconcileInterval(Duration.ZERO),
@@ -70,6 +73,7 @@ class SettingsTest {
         for (Duration endless : List.of(ChronoUnit.FOREVER.getDuration(), Duration.ofDays(200_000))) {
             for (Runnable use : Arrays.<Runnable>asList(
                     () -> defaults.linger(endless),
+                    () -> defaults.checkpointInterval(endless),
                     () -> defaults.pollInterval(endless),
                     () -> defaults.leaseLength(endless),
                     () -> defaults.heartbeatInterval(endless),

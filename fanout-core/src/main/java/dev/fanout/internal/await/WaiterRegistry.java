@@ -9,9 +9,11 @@ import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.Wakes.Awaited;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -56,6 +58,9 @@ public final class WaiterRegistry {
 
     private final Map<WaiterKey, List<Wait>> waits = new HashMap<>();
 
+    /** The callbacks of the cursors that have deferred a checkpoint, by child. */
+    private final Map<String, Set<Runnable>> waitCallbacks = new HashMap<>();
+
     private volatile Consumer<String> appliedListener = child -> {};
 
     /** Creates an empty registry. */
@@ -80,10 +85,43 @@ public final class WaiterRegistry {
         return begin(awaited.child(), awaited.entity(), awaited.version(), null);
     }
 
-    private synchronized Wait begin(String child, long entity, long version, @Nullable UUID event) {
+    private Wait begin(String child, long entity, long version, @Nullable UUID event) {
         Wait wait = new Wait(child, entity, version, event, new CompletableFuture<>());
-        waits.computeIfAbsent(wait.waiterKey(), waiterKey -> new ArrayList<>()).add(wait);
+        Set<Runnable> callbacks;
+        synchronized (this) {
+            waits.computeIfAbsent(wait.waiterKey(), waiterKey -> new ArrayList<>())
+                    .add(wait);
+            callbacks = waitCallbacks.remove(child);
+        }
+        if (callbacks != null) {
+            callbacks.forEach(Runnable::run);
+        }
         return wait;
+    }
+
+    /**
+     * Registers a callback that runs once, on the waiter's thread, when the next wait for a child begins.
+     *
+     * @return false, without registering the callback, if a caller is waiting for the child already
+     */
+    public synchronized boolean onNextWait(String child, Runnable callback) {
+        for (List<Wait> ofEntity : waits.values()) {
+            for (Wait wait : ofEntity) {
+                if (wait.child().equals(child) && !wait.done().isDone()) {
+                    return false;
+                }
+            }
+        }
+        waitCallbacks.computeIfAbsent(child, name -> new LinkedHashSet<>()).add(callback);
+        return true;
+    }
+
+    /** Removes a callback of {@link #onNextWait}, whether or not it has run. */
+    public synchronized void cancelOnNextWait(String child, Runnable callback) {
+        waitCallbacks.computeIfPresent(child, (name, callbacks) -> {
+            callbacks.remove(callback);
+            return callbacks.isEmpty() ? null : callbacks;
+        });
     }
 
     /** Removes a wait, whether or not it has completed. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
+import dev.fanout.FanoutException;
 import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
@@ -14,7 +15,9 @@ import dev.fanout.internal.delivery.BatchPlanner;
 import dev.fanout.internal.delivery.BatchSizer;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.DeliveryResult;
+import dev.fanout.internal.delivery.ExternalDelivery;
 import dev.fanout.internal.delivery.FilterRunner;
+import dev.fanout.internal.delivery.PendingCheckpoint;
 import dev.fanout.internal.delivery.ProjectionInvoker;
 import dev.fanout.internal.delivery.RetryTracker;
 import dev.fanout.internal.delivery.RetryTracker.Poison;
@@ -29,12 +32,14 @@ import dev.fanout.internal.lookahead.TenantLookahead;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.SafeLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
+import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.StreamPartition;
@@ -59,6 +64,10 @@ import org.jspecify.annotations.Nullable;
  * next step starts at the stored cursor; events acknowledged earlier are behind the cursor or their gate. The cursor
  * advances over all examined records, delivered or not.
  *
+ * <p>Under sustained traffic, the checkpoints of an external projection are merged and written by time ({@link
+ * CheckpointScheduler}). The worker writes a pending checkpoint early after a failure, before a redelivery or a reload,
+ * and before its lease is released.
+ *
  * <p>The worker caches the position and gates that it wrote under its lease, and may read a batch from the {@link
  * LogCache}. The store rejects a checkpoint if the stored cursor differs, or if the log no longer holds the
  * checkpoint's last record as delivered (a crash lost an asynchronous commit). The worker then reloads everything. By
@@ -71,6 +80,8 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the transaction handle of the store
  */
 public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
+
+    private static final SafeLogger LOG = SafeLogger.of(CursorWorker.class);
 
     private static final int FIRST_BATCH = 512;
 
@@ -103,6 +114,8 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     private final LogCache logCache;
     private final CacheInvalidation cacheInvalidation;
     private final RedeliveryScheduler redeliveryScheduler;
+    private final CheckpointScheduler checkpointScheduler;
+    private final Log log;
 
     private boolean fenced;
 
@@ -160,6 +173,8 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         this.pacer = new CursorPacer(platform, backoff);
         this.retryTracker = new RetryTracker(childRuntime.childHealth(), settings, backoff);
         this.batchSizer = new BatchSizer(memoryBudget, FIRST_BATCH);
+        this.checkpointScheduler = new CheckpointScheduler(attachment.child(), batchSizer, cursorContext, signal);
+        this.log = cursorStoreAccess.log();
         this.partitionReader = new PartitionReader(partition, attachment, cursorStoreAccess, logCache);
         TenantLookahead tenantLookahead = new TenantLookahead(partitionReader, settings, memoryBudget, platform);
         this.deliveryOrder = new DeliveryOrder(tenantLookahead, platform);
@@ -237,16 +252,24 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
             return NextStep.idleFor(left);
         }
         try {
-            if (partitionReader.source().needsVerification() && !cursorState.isAsStored()) {
-                invalidate();
+            if (checkpointScheduler.isDue()) {
+                writePending();
+            }
+            if (partitionReader.source().needsVerification()) {
+                writePending();
+                if (!cursorState.isAsStored()) {
+                    invalidate();
+                }
             }
             if (cacheInvalidation.isRequested()) {
+                writePending();
                 reload();
             }
             if (redeliveryScheduler.tryClaimStep()) {
                 return redeliverParked();
             }
             return processBatch()
+                    .orSooner(checkpointScheduler.nextStep())
                     .orSooner(batchDelivery.runBackgroundWork())
                     .orSooner(redeliveryScheduler.isRequested() ? NextStep.NOW : NextStep.ON_SIGNAL);
         } catch (StoreUnavailableException lost) {
@@ -273,8 +296,24 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         }
     }
 
+    /** Writes the pending checkpoint, so that the next owner repeats nothing. */
+    @Override
+    public void finish() {
+        try {
+            writePending();
+        } catch (FanoutException failure) {
+            // The events are delivered again, as after any checkpoint that fails.
+            LOG.debug("resource={} could not write its last checkpoint", lease.resource(), failure);
+        }
+    }
+
     /** Shrinks the batch, down to one record, so that only the unreadable record blocks the cursor. */
     private NextStep shrinkBatch(Throwable cause) {
+        if (cursorState.hasPending()) {
+            // The next step writes the checkpoint before it reads again.
+            invalidate();
+            return NextStep.NOW;
+        }
         boolean lookedFurther = batchSelector.suspendLookahead(cursorState.position());
         invalidate();
         reload();
@@ -294,6 +333,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         cursorState.invalidate();
         retryTracker.clear();
         batchSelector.reset();
+        checkpointScheduler.reset();
         redeliveryScheduler.request();
     }
 
@@ -302,6 +342,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         ParkedRedelivery.PageResult pageResult;
         boolean done = false;
         try {
+            writePending();
             pageResult = parkedRedelivery.next();
             done = !pageResult.worked();
         } finally {
@@ -379,17 +420,67 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     private StepProgress checkpoint(PlannedBatch<T> plannedBatch, DeliveryAttempt<T> attempt) {
         BatchPlan plan = plannedBatch.plan();
         List<Poison> poison = parkPoison(plannedBatch, attempt);
+        boolean deferrable = poison.isEmpty() && isDeferrable(plan, attempt);
+        if (!deferrable) {
+            checkpointScheduler.reset();
+        }
         if (plan.needsCheckpoint(cursorState.cursor().position()) || !poison.isEmpty()) {
             Advance step = plannedBatch
                     .checkpointer()
                     .checkpoint(poison.stream().map(Poison::blocked).toList());
-            cursorState.writeOnly(step);
-            plannedBatch.checkpointer().written(step);
+            boolean defer = deferrable && checkpointScheduler.recordBatch() && isRoutine(step);
+            if (defer || cursorState.hasPending()) {
+                PendingCheckpoint pending = cursorState.defer(step, plan.acknowledged());
+                plan.markCheckpointed();
+                if (!defer || !checkpointScheduler.tryDefer(pending)) {
+                    writePending();
+                }
+            } else {
+                cursorState.writeOnly(step);
+                plannedBatch.checkpointer().written(step);
+            }
             cursorReporter.parked(poison);
+        } else if (!deferrable) {
+            writePending();
         }
         int before = cursorState.ahead().size();
         cursorState.ahead().putAll(plan.ahead());
         return new StepProgress(!poison.isEmpty(), cursorState.ahead().size() != before);
+    }
+
+    /** Returns whether an external projection at the live log has settled a batch in order and without a failure. */
+    private boolean isDeferrable(BatchPlan plan, DeliveryAttempt<T> attempt) {
+        return batchDelivery instanceof ExternalDelivery
+                && !partitionReader.source().needsVerification()
+                && attempt.refusal() == null
+                && retryTracker.isEmpty()
+                && cursorState.ahead().isEmpty()
+                && plan.ahead().isEmpty();
+    }
+
+    /** Returns whether a checkpoint neither parks nor loses a record. */
+    private static boolean isRoutine(Advance step) {
+        return step.parking().isEmpty()
+                && step.to().counts().lost() == step.from().counts().lost();
+    }
+
+    /** Writes the pending checkpoint, if there is one. If that fails, the next step resumes at the stored cursor. */
+    private void writePending() {
+        PendingCheckpoint pending = cursorState.takePending();
+        if (pending == null) {
+            return;
+        }
+        checkpointScheduler.clear();
+        Advance step;
+        try {
+            step = pending.build(log, partition);
+            cursorState.writeOnly(step);
+        } catch (RuntimeException | Error failure) {
+            // MUST reload: the cached cursor and gates include the checkpoint.
+            invalidate();
+            throw failure;
+        }
+        onCheckpoint(step, pending.acknowledged());
     }
 
     /** Reports the result of a batch, and decides whether to continue, wait for a retry or pause the partition. */

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Caches what the owner of a partition wrote under its lease: the cursor, the gates and the records settled ahead of
- * the cursor. All of it can be recovered from the store.
+ * the cursor. All of it can be recovered from the store, except a {@link PendingCheckpoint}, which the cursor and the
+ * gates include as if it were written.
  *
  * @param <T> the transaction handle of the store
  */
@@ -41,6 +42,7 @@ public final class CursorState<T> {
 
     private int invalidations;
     private @Nullable Cursor at;
+    private @Nullable PendingCheckpoint pending;
     private volatile long position;
 
     public CursorState(Lease lease, Attachment attachment, int partition, Cursors<T> cursors, int slab) {
@@ -73,7 +75,24 @@ public final class CursorState<T> {
 
     /** Returns the gates of the given entities, loading those that are not cached. */
     public Map<Long, Gate> gates(Collection<Long> entities) {
-        return gates.of(entities, unknown -> cursors.gates(attachment, unknown));
+        return gates.of(entities, this::loadGates);
+    }
+
+    /** MUST prefer pending versions, which the cache may have evicted: the store's are older. */
+    private Map<Long, Gate> loadGates(Collection<Long> entities) {
+        Map<Long, Gate> stored = cursors.gates(attachment, entities);
+        PendingCheckpoint unwritten = pending;
+        if (unwritten == null) {
+            return stored;
+        }
+        Map<Long, Gate> current = new HashMap<>(stored);
+        for (Long entity : entities) {
+            Long version = unwritten.gates().get(entity);
+            if (version != null) {
+                current.put(entity, new Gate(version, false));
+            }
+        }
+        return current;
     }
 
     /** Returns the records settled ahead of the cursor, by position. */
@@ -179,6 +198,30 @@ public final class CursorState<T> {
         gates.evict(step.parking().blocked().stream().map(Blocked::entityNo).toList());
         gates.evict(step.parking().parked().stream().map(Aside::entityNo).toList());
         gates.evict(step.parking().freed().stream().map(Freed::entityNo).toList());
+    }
+
+    /**
+     * Merges a checkpoint into the pending one, and updates the cached state as if it were written. The caller MUST
+     * write the pending checkpoint before any other, and before it reloads the state.
+     */
+    public PendingCheckpoint defer(Advance step, List<LogRecord> acknowledged) {
+        PendingCheckpoint merged = pending == null ? new PendingCheckpoint(step) : pending;
+        pending = merged;
+        merged.add(step, acknowledged);
+        written(step);
+        at = merged.to();
+        return merged;
+    }
+
+    public boolean hasPending() {
+        return pending != null;
+    }
+
+    /** Removes the pending checkpoint, if there is one. The caller MUST write it or {@link #invalidate} the state. */
+    public @Nullable PendingCheckpoint takePending() {
+        PendingCheckpoint taken = pending;
+        pending = null;
+        return taken;
     }
 
     /** Trims the gate cache after a step, given the number of cursors that share the node's memory. */

@@ -96,6 +96,11 @@ public final class BackfillWorker implements Worker {
         return NextStep.NOW;
     }
 
+    @Override
+    public void finish() {
+        cursor.finish();
+    }
+
     private NextStep backfill(Rebuilding now) throws Exception {
         PartitionBackfill<?> known = partitionBackfill;
         if (known == null) {

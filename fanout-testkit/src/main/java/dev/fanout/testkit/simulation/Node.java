@@ -97,6 +97,7 @@ final class Node {
                 .heartbeatInterval(lease.dividedBy(4))
                 .leaseLength(lease)
                 .slabRecords(options.slab())
+                .checkpointInterval(options.checkpointInterval())
                 .awakeFor(Duration.ofMillis(10))
                 .wakeMode(options.wakeMode())
                 .retryBackoff(Duration.ofMillis(100))

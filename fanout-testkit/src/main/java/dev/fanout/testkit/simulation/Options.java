@@ -50,6 +50,7 @@ public record Options(
         Set<Use> uses) {
 
     private static final int[] SLAB_SIZES = {1, 2, 3, 8, 64};
+    private static final int[] CHECKPOINT_MILLIS = {0, 200, 2_000, 5_000, 5_000, 10_000, 10_000};
 
     /** Copies the collections, in an order that is the same in every process. */
     public Options {
@@ -166,6 +167,14 @@ public record Options(
     /** Returns the lease length of the nth process started. */
     Duration leaseOf(int nth) {
         return has(Use.LEASES) && nth % 2 == 1 ? lease.multipliedBy(5) : lease;
+    }
+
+    /**
+     * Returns the checkpoint interval. Most seeds use one that is long compared with the pace, because only sustained
+     * traffic defers checkpoints.
+     */
+    Duration checkpointInterval() {
+        return Duration.ofMillis(CHECKPOINT_MILLIS[Math.floorMod(seed, CHECKPOINT_MILLIS.length)]);
     }
 
     boolean has(Fault fault) {

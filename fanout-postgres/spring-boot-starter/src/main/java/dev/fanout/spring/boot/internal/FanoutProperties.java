@@ -33,6 +33,8 @@ import org.springframework.util.unit.DataSize;
  * @param slabRecords Maximum number of events that the relay publishes, or a child reads, in one batch.
  * @param slabBytes Maximum payload size of one batch. A larger event forms a batch of its own.
  * @param linger Time that a busy child may wait to fill a batch. An idle child never waits.
+ * @param checkpointInterval Time that the checkpoint of an external projection may be deferred under sustained traffic.
+ *     Zero checkpoints every batch.
  * @param retryBackoff Delay before the first retry. It doubles with each failure, with jitter.
  * @param retryBackoffCap Maximum delay between retries.
  * @param payloadBytes Maximum size of a payload with its headers, and of an entity's state.
@@ -64,6 +66,7 @@ public record FanoutProperties(
         @DefaultValue("4096") int slabRecords,
         @DefaultValue("4MB") DataSize slabBytes,
         @DefaultValue("25ms") Duration linger,
+        @DefaultValue("200ms") Duration checkpointInterval,
         @DefaultValue("1s") Duration retryBackoff,
         @DefaultValue("1m") Duration retryBackoffCap,
         @DefaultValue("1MB") DataSize payloadBytes,

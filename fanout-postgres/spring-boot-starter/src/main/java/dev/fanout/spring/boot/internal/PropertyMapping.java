@@ -63,6 +63,7 @@ public final class PropertyMapping {
                 .set("slab-records", from.slabRecords(), Settings::slabRecords)
                 .set("slab-bytes", from.slabBytes(), (to, size) -> to.slabBytes(intBytes(size)))
                 .set("linger", from.linger(), Settings::linger)
+                .set("checkpoint-interval", from.checkpointInterval(), Settings::checkpointInterval)
                 .set("retry-backoff", from.retryBackoff(), Settings::retryBackoff)
                 .set("retry-backoff-cap", from.retryBackoffCap(), Settings::retryBackoffCap)
                 .set("payload-bytes", from.payloadBytes(), (to, size) -> to.payloadBytes(intBytes(size)))

@@ -38,6 +38,12 @@ enum BrokenEngine {
             "else if (gate.parked())",
             "else if (false)"),
 
+    DEFERRED_GATES_DROPPED(
+            "a deferred checkpoint stores only the gates of its last batch",
+            "dev.fanout.internal.delivery.PendingCheckpoint",
+            "gates.putAll(step.gates());",
+            "gates.clear(); gates.putAll(step.gates());"),
+
     NO_FENCE(
             "the store accepts a write with a stale lease token",
             "dev.fanout.testkit.memory.LeaseTable",
