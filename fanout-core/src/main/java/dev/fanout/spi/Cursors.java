@@ -305,6 +305,16 @@ public interface Cursors<T> {
     Map<Long, Gate> gates(Layout.Attachment attachment, Collection<Long> entities);
 
     /**
+     * Returns a bound above which {@link #gates} finds no entity. The engine then needs no gate read for new entities.
+     *
+     * @param attachment the child's attachment
+     * @return at least the highest number of an entity that has a gate or is parked; by default {@link Long#MAX_VALUE}
+     */
+    default long gateBound(Layout.Attachment attachment) {
+        return Long.MAX_VALUE;
+    }
+
+    /**
      * The versions that a child had received before a rebuild replaced its attachment, and that the new cursor may
      * reach again. This happens if they were delivered ahead of the old cursor or are published to the stream again.
      *

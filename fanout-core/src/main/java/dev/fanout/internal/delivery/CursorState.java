@@ -50,7 +50,7 @@ public final class CursorState<T> {
         this.attachment = attachment;
         this.partition = partition;
         this.cursors = cursors;
-        this.gates = new GateCache(slab);
+        this.gates = new GateCache(slab, () -> cursors.gateBound(attachment));
     }
 
     /** Returns the cursor, loading it if necessary. */

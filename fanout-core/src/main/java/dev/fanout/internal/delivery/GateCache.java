@@ -8,11 +8,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An LRU cache of the gates that a partition's owner has read or written under its lease. Only the owner writes them,
  * so the cache matches the store. Between steps, the caches of a node share an eighth of the heap, so a node with a
  * thousand cursors rereads gates instead of running out of memory.
+ *
+ * <p>A new entity needs no read. An entity has a gate only if it had one when the cache read the store's bound, or if
+ * it has entered the cache since. So an uncached entity above both that bound and every evicted entity has none. The
+ * event's version would not prove this: version 1 can be applied or parked ahead of the cursor.
  */
 final class GateCache {
 
@@ -27,13 +33,21 @@ final class GateCache {
     private static final int MIN_RETAINED = 64;
 
     private final int capacity;
+    private final LongSupplier readBound;
+
+    private @Nullable Long storedBound;
+    private long highestEvicted = Long.MIN_VALUE;
 
     private final Map<Long, Gate> gates = new LinkedHashMap<>(1_024, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<Long, Gate> eldest) {
-            return size() > capacity;
+            boolean full = size() > capacity;
+            if (full) {
+                noteEviction(eldest.getKey());
+            }
+            return full;
         }
     };
 
@@ -42,8 +56,10 @@ final class GateCache {
      *
      * @param slab the maximum number of entities in a batch. They MUST all fit, because building a checkpoint reads no
      *     gates
+     * @param readBound reads {@link dev.fanout.spi.Cursors#gateBound}
      */
-    GateCache(int slab) {
+    GateCache(int slab, LongSupplier readBound) {
+        this.readBound = readBound;
         this.capacity = (int) Math.max(MIN_CAPACITY, Math.min(2L * slab, Integer.MAX_VALUE));
     }
 
@@ -65,7 +81,9 @@ final class GateCache {
         List<Long> unknown =
                 entities.stream().filter(entity -> !known.containsKey(entity)).toList();
         if (!unknown.isEmpty()) {
-            Map<Long, Gate> stored = read.apply(unknown);
+            long bound = bound();
+            List<Long> seen = unknown.stream().filter(entity -> entity <= bound).toList();
+            Map<Long, Gate> stored = seen.isEmpty() ? Map.of() : read.apply(seen);
             for (Long entity : unknown) {
                 Gate gate = stored.getOrDefault(entity, Gate.OPEN);
                 gates.put(entity, gate);
@@ -73,6 +91,18 @@ final class GateCache {
             }
         }
         return known;
+    }
+
+    /** Returns the highest number that an uncached entity with a gate can have. */
+    private long bound() {
+        if (storedBound == null) {
+            storedBound = readBound.getAsLong();
+        }
+        return Math.max(storedBound, highestEvicted);
+    }
+
+    private void noteEviction(long entity) {
+        highestEvicted = Math.max(highestEvicted, entity);
     }
 
     /** Caches versions that were just written. None of these entities is parked. */
@@ -83,6 +113,7 @@ final class GateCache {
     /** Evicts entities that were parked or released. */
     void evict(Collection<Long> entities) {
         entities.forEach(gates::remove);
+        entities.forEach(this::noteEviction);
     }
 
     /** Trims the cache to this cursor's share of the node's memory. */
@@ -90,12 +121,14 @@ final class GateCache {
         long share = Math.max(MIN_RETAINED, ENTRIES_PER_NODE / Math.max(1, cursors));
         Iterator<Long> oldest = gates.keySet().iterator();
         for (long tooMany = gates.size() - share; tooMany > 0; tooMany--) {
-            oldest.next();
+            noteEviction(oldest.next());
             oldest.remove();
         }
     }
 
     void clear() {
         gates.clear();
+        storedBound = null;
+        highestEvicted = Long.MIN_VALUE;
     }
 }

@@ -17,7 +17,8 @@ class GateCacheTest {
 
     private static final int CAPACITY = 10_000;
 
-    private final GateCache gates = new GateCache(CAPACITY / 2);
+    private long storedBound = Long.MAX_VALUE;
+    private final GateCache gates = new GateCache(CAPACITY / 2, () -> storedBound);
     private final List<Collection<Long>> reads = new ArrayList<>();
 
     @Test
@@ -86,6 +87,41 @@ class GateCacheTest {
 
         Map<Long, Gate> known = gates.of(List.of(1L), unknown -> Map.of(1L, new Gate(5, true)));
         assertThat(known).isEqualTo(Map.of(1L, new Gate(5, true)));
+    }
+
+    @Test
+    void entities_above_the_stored_bound_are_not_read_in_any_order() {
+        storedBound = 5;
+
+        assertThat(of(List.of(9L), Map.of())).isEqualTo(Map.of(9L, 0L));
+        assertThat(of(List.of(6L, 5L), Map.of(5L, 3L))).isEqualTo(Map.of(5L, 3L, 6L, 0L));
+        assertThat(reads).containsExactly(List.of(5L));
+    }
+
+    @Test
+    void an_entity_above_the_stored_bound_is_read_after_every_kind_of_eviction() {
+        storedBound = 0;
+        of(List.of(1L), Map.of());
+
+        gates.evict(List.of(2L));
+        assertThat(of(List.of(2L), Map.of(2L, 1L))).containsEntry(2L, 1L);
+
+        LongStream.rangeClosed(3, 3 + CAPACITY).forEach(entity -> gates.applied(Map.of(entity, 1L)));
+        assertThat(of(List.of(3L), Map.of(3L, 1L))).containsEntry(3L, 1L);
+
+        gates.trim(Integer.MAX_VALUE);
+        assertThat(of(List.of(100L), Map.of(100L, 1L))).containsEntry(100L, 1L);
+        assertThat(reads).containsExactly(List.of(2L), List.of(3L), List.of(100L));
+    }
+
+    @Test
+    void clearing_reads_the_stored_bound_again() {
+        storedBound = 0;
+        of(List.of(1L), Map.of());
+        storedBound = 7;
+        gates.clear();
+
+        assertThat(of(List.of(7L), Map.of(7L, 2L))).containsEntry(7L, 2L);
     }
 
     private Map<Long, Long> of(List<Long> entities, Map<Long, Long> stored) {

@@ -52,6 +52,18 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     }
 
     @Test
+    void the_gate_bound_covers_an_entity_with_a_gate() {
+        checkpoint(Map.of(a, 1L, b, 1L), Parking.NONE);
+        assertThat(store.cursors().gateBound(child("search"))).isGreaterThanOrEqualTo(Math.max(a, b));
+    }
+
+    @Test
+    void the_gate_bound_covers_a_parked_entity_without_a_gate() {
+        checkpoint(Map.of(a, 1L), new Parking(List.of(blocked(b, 1)), List.of(parkedEvent(1)), List.of()));
+        assertThat(store.cursors().gateBound(child("search"))).isGreaterThanOrEqualTo(Math.max(a, b));
+    }
+
+    @Test
     void a_parked_entity_is_reported_with_or_without_a_gate() {
         checkpoint(
                 Map.of(a, 1L), new Parking(List.of(blocked(a, 2), blocked(b, 1)), List.of(parkedEvent(2)), List.of()));

@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 
 /** Implements {@link Cursors} in memory. */
 final class MemoryCursors implements Cursors<MemoryTransaction> {
@@ -47,6 +48,14 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
                 }
             }
             return found;
+        });
+    }
+
+    @Override
+    public long gateBound(Layout.Attachment attachment) {
+        return nodeConnection.read(() -> {
+            SortedMap<Long, Long> gates = database.cursors.gates(attachment, 0);
+            return Math.max(gates.isEmpty() ? 0 : gates.lastKey(), database.parked.highestEntity(attachment));
         });
     }
 

@@ -69,6 +69,14 @@ final class ParkedTable {
         return entities.containsKey(new ParkedKey(attachment.no(), entity));
     }
 
+    long highestEntity(Layout.Attachment attachment) {
+        return entities.keySet().stream()
+                .filter(parkedKey -> parkedKey.attachment() == attachment.no())
+                .mapToLong(ParkedKey::entity)
+                .max()
+                .orElse(0);
+    }
+
     /** Deletes the rows of ended attachments. */
     long sweep(IntPredicate ended) {
         return undoLog.removeIf(entities, parkedKey -> ended.test(parkedKey.attachment()))

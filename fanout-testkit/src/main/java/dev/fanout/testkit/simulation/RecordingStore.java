@@ -173,6 +173,11 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
         }
 
         @Override
+        public long gateBound(Layout.Attachment attachment) {
+            return cursors.gateBound(attachment);
+        }
+
+        @Override
         public Map<Long, Gate> gates(Layout.Attachment attachment, Collection<Long> entities) {
             return cursors.gates(attachment, entities);
         }

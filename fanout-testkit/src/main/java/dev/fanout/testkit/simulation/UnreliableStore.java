@@ -116,6 +116,11 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
             }
 
             @Override
+            public long gateBound(Layout.Attachment attachment) {
+                return connection.read(() -> cursors.gateBound(attachment));
+            }
+
+            @Override
             public Map<Long, Gate> gates(Layout.Attachment attachment, Collection<Long> entities) {
                 return connection.read(() -> cursors.gates(attachment, entities));
             }

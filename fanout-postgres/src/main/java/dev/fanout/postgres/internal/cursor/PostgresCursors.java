@@ -131,6 +131,16 @@ public final class PostgresCursors implements Cursors<Connection> {
     }
 
     @Override
+    public long gateBound(Attachment attachment) {
+        return sessions.autocommit("reading the highest gate", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/read-gate-bound"))) {
+                Parameters.of(statement).add(attachment.no()).add(attachment.no());
+                return MultiResults.of(statement).number();
+            }
+        });
+    }
+
+    @Override
     public Earlier earlier(Attachment attachment, int partition, Collection<Long> entities) {
         long[] numbers = entities.stream().mapToLong(Long::longValue).toArray();
         return sessions.autocommit("reading gates of earlier attachments", connection -> {
