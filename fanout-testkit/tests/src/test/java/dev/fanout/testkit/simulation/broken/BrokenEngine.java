@@ -71,7 +71,7 @@ enum BrokenEngine {
     RETRIED_ITEM_OVERTAKEN(
             "a queue delivers an entity's later event while an earlier one is in retry backoff",
             "dev.fanout.testkit.memory.ClaimTable",
-            "putBehind(line, now);",
+            "putBehind(instanceNo, now);",
             ""),
 
     REBUILD_AHEAD_OF_CURSOR(
