@@ -18,10 +18,21 @@ final class Heard implements Wakes.Hearer {
     private final AtomicInteger published = new AtomicInteger();
     private final AtomicInteger released = new AtomicInteger();
     private final List<Long> connected = new CopyOnWriteArrayList<>();
+    private volatile long lastTransaction;
 
     @Override
     public void appended(int lane) {
         appended.incrementAndGet();
+    }
+
+    @Override
+    public void appended(int lane, long transaction) {
+        lastTransaction = transaction;
+        appended(lane);
+    }
+
+    long lastTransaction() {
+        return lastTransaction;
     }
 
     @Override

@@ -74,6 +74,14 @@ class WakesCountedTest {
     }
 
     @Test
+    void a_notification_carries_the_id_of_the_appending_transaction() {
+        awaitLaneFree();
+        Engines.append(host, "lone");
+        long writer = database.number("select xmin::text::bigint from fanout.event order by seq desc limit 1");
+        await().atMost(Engines.PATIENCE).until(() -> heard.lastTransaction() == writer);
+    }
+
+    @Test
     @Tag("long")
     void under_load_almost_none_notifies_and_all_are_delivered() {
         int before = heard.appended();
