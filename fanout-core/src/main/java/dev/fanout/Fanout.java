@@ -6,11 +6,11 @@ import dev.fanout.internal.admin.DefaultChildren;
 import dev.fanout.internal.admin.DefaultQueue;
 import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.StreamDeletion;
-import dev.fanout.internal.admin.TenantReader;
-import dev.fanout.internal.append.AppendInterceptorChain;
+import dev.fanout.internal.admin.TenantEventReader;
 import dev.fanout.internal.append.AppendPlan;
+import dev.fanout.internal.append.InterceptorChain;
 import dev.fanout.internal.engine.Engine;
-import dev.fanout.internal.runtime.Arguments;
+import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.spi.Appends.Work;
 import dev.fanout.spi.Store;
 import java.time.Duration;
@@ -125,17 +125,17 @@ public final class Fanout<T> implements AutoCloseable {
      * @throws AppendRefusedException if an append is invalid, or {@code tx} is not an open, writable transaction
      */
     public List<Appended> append(T tx, List<Append> batch) {
-        List<Append> appends = Arguments.requireNonNullElements("batch", batch);
-        AppendInterceptorChain appendInterceptorChain = engine.engineConfig().appendInterceptorChain();
-        return appendInterceptorChain.isEmpty()
+        List<Append> appends = ArgumentChecks.requireNonNullElements("batch", batch);
+        InterceptorChain interceptorChain = engine.engineConfig().interceptorChain();
+        return interceptorChain.isEmpty()
                 ? write(tx, plan(tx, appends))
-                : appendInterceptorChain.append(appends, extended -> plan(tx, extended), plan -> write(tx, plan));
+                : interceptorChain.append(appends, extended -> plan(tx, extended), plan -> write(tx, plan));
     }
 
     private AppendPlan plan(T tx, List<Append> batch) {
         return AppendPlan.of(
                 batch,
-                engine.routes(tx, batch),
+                engine.routingTable(tx, batch),
                 engine.engineConfig().codec(),
                 engine.engineConfig().settings(),
                 engine.store().platform());
@@ -249,7 +249,7 @@ public final class Fanout<T> implements AutoCloseable {
      * @throws StoreUnavailableException if the database is unreachable
      */
     public List<Event> readTenant(String stream, String tenant, long after) {
-        return new TenantReader(engine)
+        return new TenantEventReader(engine)
                 .read(Objects.requireNonNull(stream, "stream"), EntityRef.checkTenant(tenant), after);
     }
 

@@ -14,7 +14,7 @@ import dev.fanout.internal.await.WaiterRegistry.Wait;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.engine.NotificationRouter;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.topology.DeliveryPath;
+import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Attachments.Stored;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
@@ -192,14 +192,14 @@ public final class AppliedAwaiter<T> {
         private Optional<Applied> ask(Layout layout) {
             AppliedProbe known = appliedProbe;
             if (known == null) {
-                DeliveryPath deliveryPath =
-                        DeliveryPath.to(child, engine.engineConfig(), engine.childRegistry(), layout);
-                if (!mayReachChild(deliveryPath, layout)) {
+                UpstreamChain upstreamChain =
+                        UpstreamChain.to(child, engine.engineConfig(), engine.childRegistry(), layout);
+                if (!mayReachChild(upstreamChain, layout)) {
                     return Optional.of(Applied.FILTERED);
                 }
                 known = new AppliedProbe(
                         engine.store(),
-                        deliveryPath,
+                        upstreamChain,
                         appended,
                         engine.engineConfig().settings().handlerTimeout());
                 appliedProbe = known;
@@ -216,13 +216,13 @@ public final class AppliedAwaiter<T> {
         /**
          * A path that ends early may continue through a currently detached child that only other processes declare.
          */
-        private boolean mayReachChild(DeliveryPath deliveryPath, Layout layout) {
-            return appended.streams().contains(deliveryPath.root())
-                    || detachedRoots(deliveryPath, layout).anyMatch(appended.streams()::contains);
+        private boolean mayReachChild(UpstreamChain upstreamChain, Layout layout) {
+            return appended.streams().contains(upstreamChain.root())
+                    || detachedRoots(upstreamChain, layout).anyMatch(appended.streams()::contains);
         }
 
-        private Stream<String> detachedRoots(DeliveryPath deliveryPath, Layout layout) {
-            int end = layout.stream(deliveryPath.root()).map(Layout.Stream::no).orElse(-1);
+        private Stream<String> detachedRoots(UpstreamChain upstreamChain, Layout layout) {
+            int end = layout.stream(upstreamChain.root()).map(Layout.Stream::no).orElse(-1);
             List<Stored> all = engine.store().attachments().all();
             return all.stream()
                     .map(Stored::attachment)

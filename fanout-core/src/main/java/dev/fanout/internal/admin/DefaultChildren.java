@@ -10,11 +10,11 @@ import dev.fanout.UnknownChildException;
 import dev.fanout.Verified;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.engine.EngineBuilder;
-import dev.fanout.internal.runtime.Arguments;
+import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.topology.ChildValidator;
 import dev.fanout.internal.topology.DeclarationMapper;
-import dev.fanout.internal.topology.DeliveryPath;
 import dev.fanout.internal.topology.StreamTreeValidator;
+import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Attachments.Stored;
 import dev.fanout.spi.Layout;
@@ -164,7 +164,7 @@ public final class DefaultChildren<T> implements Children<T> {
                         .isPresent(),
                 stored.needsRebuild(),
                 attachment.generation(),
-                Optional.ofNullable(pruned.get(DeliveryPath.rootStream(layout, attachment))));
+                Optional.ofNullable(pruned.get(UpstreamChain.rootStream(layout, attachment))));
     }
 
     @Override
@@ -174,7 +174,8 @@ public final class DefaultChildren<T> implements Children<T> {
 
     @Override
     public Verified verify(String child, Inventory inventory, Collection<EntityRef> sample) throws Exception {
-        return projectionVerifier(child, inventory).of(List.copyOf(Arguments.requireNonNullElements("sample", sample)));
+        return projectionVerifier(child, inventory)
+                .of(List.copyOf(ArgumentChecks.requireNonNullElements("sample", sample)));
     }
 
     @Override

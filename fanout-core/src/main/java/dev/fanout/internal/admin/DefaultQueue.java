@@ -13,11 +13,11 @@ import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.consumer.ItemClaimer;
-import dev.fanout.internal.engine.DeliveryInterceptorChain;
+import dev.fanout.internal.engine.DeliveryInterceptorDecorator;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.json.JsonbValidator;
-import dev.fanout.internal.runtime.Arguments;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.ArgumentChecks;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues;
@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 /** Implements {@link Queue} on an engine's store. */
 public final class DefaultQueue implements Queue {
 
-    private static final SafeLogger LOG = SafeLogger.of(DefaultQueue.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(DefaultQueue.class);
     private static final int MAX_CLAIM = 10_000;
 
     private final String name;
@@ -60,7 +60,7 @@ public final class DefaultQueue implements Queue {
     @Override
     public int register(List<InstanceSpec> instances) {
         Map<List<String>, Registration> last = new LinkedHashMap<>();
-        for (InstanceSpec spec : Arguments.requireNonNullElements("instances", instances)) {
+        for (InstanceSpec spec : ArgumentChecks.requireNonNullElements("instances", instances)) {
             last.put(List.of(spec.tenant(), spec.id()), registration(spec));
         }
         engine.nodeCapabilities().check(name, instances, engine.requireOpen().leases(), engine.isRunning());
@@ -173,7 +173,7 @@ public final class DefaultQueue implements Queue {
 
     @Override
     public Settled acknowledge(List<Item> items) {
-        return itemClaimer().acknowledge(Arguments.requireNonNullElements("items", items));
+        return itemClaimer().acknowledge(ArgumentChecks.requireNonNullElements("items", items));
     }
 
     @Override
@@ -182,18 +182,19 @@ public final class DefaultQueue implements Queue {
             throw new IllegalArgumentException(
                     "release for " + delay + "; use zero or more, at most " + ChildSpec.LONGEST_DELAY);
         }
-        return itemClaimer().release(Arguments.requireNonNullElements("items", items), delay);
+        return itemClaimer().release(ArgumentChecks.requireNonNullElements("items", items), delay);
     }
 
     @Override
     public Settled fail(List<Item> items, String cause) {
         return itemClaimer()
-                .fail(Arguments.requireNonNullElements("items", items), Objects.requireNonNull(cause, "cause"));
+                .fail(ArgumentChecks.requireNonNullElements("items", items), Objects.requireNonNull(cause, "cause"));
     }
 
     @Override
     public Settled extend(List<Item> items, Duration lease) {
-        return itemClaimer().extend(Arguments.requireNonNullElements("items", items), ConsumerSpec.checkLease(lease));
+        return itemClaimer()
+                .extend(ArgumentChecks.requireNonNullElements("items", items), ConsumerSpec.checkLease(lease));
     }
 
     @Override
@@ -206,10 +207,11 @@ public final class DefaultQueue implements Queue {
             // Like the engine, the consumer waits without blocking the application. The name is not verified later.
             LOG.info("queue={} the database can't be reached; the consumer begins when it can", name);
         }
-        return engine.consumers()
+        return engine.consumerManager()
                 .consume(
                         name,
-                        DeliveryInterceptorChain.consumer(engine.engineConfig().appendInterceptorChain(), name, spec));
+                        DeliveryInterceptorDecorator.consumer(
+                                engine.engineConfig().interceptorChain(), name, spec));
     }
 
     @Override
@@ -251,7 +253,7 @@ public final class DefaultQueue implements Queue {
 
     private ItemClaimer itemClaimer() {
         engine.requireOpen();
-        return engine.consumers().itemClaimer(name);
+        return engine.consumerManager().itemClaimer(name);
     }
 
     private Queues queues() {

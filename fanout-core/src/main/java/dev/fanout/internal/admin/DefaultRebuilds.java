@@ -17,12 +17,12 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.engine.Engine;
-import dev.fanout.internal.runtime.Arguments;
+import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.topology.DeclarationMapper;
-import dev.fanout.internal.topology.DeliveryPath;
+import dev.fanout.internal.topology.LazyGenerationProjection;
 import dev.fanout.internal.topology.ProjectionCapabilities;
-import dev.fanout.internal.topology.ProjectionGeneration;
+import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
@@ -67,7 +67,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     public Rebuild start(String child, Option... options) {
         Objects.requireNonNull(child, "child");
         Objects.requireNonNull(options, "options");
-        Set<Option> how = Set.copyOf(Arguments.requireNonNullElements("options", Arrays.asList(options)));
+        Set<Option> how = Set.copyOf(ArgumentChecks.requireNonNullElements("options", Arrays.asList(options)));
         Store<T> store = engine.requireOpen();
         ChildSpec<T> spec = engine.childRegistry()
                 .find(child)
@@ -91,9 +91,9 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
                             + " override reset(), also in what open(..) of Generations returns, or pass SIDE_EFFECTS to repeat"
                             + " all effects");
         }
-        DeliveryPath deliveryPath =
-                DeliveryPath.requireComplete(spec, engine.engineConfig(), engine.childRegistry(), layout);
-        Instant pruned = layout.stream(deliveryPath.root())
+        UpstreamChain upstreamChain =
+                UpstreamChain.requireComplete(spec, engine.engineConfig(), engine.childRegistry(), layout);
+        Instant pruned = layout.stream(upstreamChain.root())
                 .map(root -> store.history().pruned().get(root.no()))
                 .orElse(null);
         if (pruned != null && !how.contains(Option.INCOMPLETE)) {
@@ -148,7 +148,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
 
     /** Returns the serving projection. After a rebuild beside, this differs from the declared one. */
     private static Object serving(ChildSpec<?> child, Layout layout) {
-        Object declared = Objects.requireNonNull(ProjectionGeneration.projectionOf(child));
+        Object declared = Objects.requireNonNull(LazyGenerationProjection.projectionOf(child));
         int generation = layout.attachment(child.name())
                 .map(Layout.Attachment::generation)
                 .orElse(0);

@@ -4,7 +4,7 @@ package dev.fanout.internal.admin;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.HistoryNeededException;
 import dev.fanout.StreamSpec;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Pruned;
@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 /** Removes old history on the caller's thread, batch by batch, if no child needs it. */
 public final class HistoryPruning {
 
-    private static final SafeLogger LOG = SafeLogger.of(HistoryPruning.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(HistoryPruning.class);
     private static final int BATCH_SIZE = 10_000;
 
     private final Store<?> store;

@@ -9,7 +9,7 @@ import dev.fanout.Inventory;
 import dev.fanout.Verified;
 import dev.fanout.Verified.Kind;
 import dev.fanout.Verified.Mismatch;
-import dev.fanout.internal.topology.StartPositions;
+import dev.fanout.internal.topology.EventsBeforeAttachment;
 import dev.fanout.spi.Attachments.Holding;
 import dev.fanout.spi.Attachments.Stored;
 import dev.fanout.spi.Cursors.Gate;
@@ -80,7 +80,9 @@ final class ProjectionVerifier {
 
     private boolean needsRebuild() {
         return isMarked
-                || StartPositions.lacksUpTo(store, store.leases().survey().layout(), child) > 0;
+                || EventsBeforeAttachment.lacksUpTo(
+                                store, store.leases().survey().layout(), child)
+                        > 0;
     }
 
     private static long number(String place) {

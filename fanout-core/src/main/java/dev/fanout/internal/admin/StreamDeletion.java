@@ -4,7 +4,7 @@ package dev.fanout.internal.admin;
 import dev.fanout.DeletionRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.engine.Engine;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Attachments.Deletion;
 import dev.fanout.spi.Layout;
@@ -17,7 +17,7 @@ import java.util.List;
  */
 public final class StreamDeletion<T> {
 
-    private static final SafeLogger LOG = SafeLogger.of(StreamDeletion.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(StreamDeletion.class);
 
     private final Engine<T> engine;
 

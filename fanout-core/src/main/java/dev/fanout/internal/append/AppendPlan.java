@@ -29,14 +29,17 @@ public final class AppendPlan {
     private final List<EntityAppend> inLockOrder;
     private final List<Set<String>> streams;
     private final List<Integer> callerIndex;
-    private final Routes routes;
+    private final AppendRoutingTable routingTable;
 
     private AppendPlan(
-            List<EntityAppend> inLockOrder, List<Set<String>> streams, List<Integer> callerIndex, Routes routes) {
+            List<EntityAppend> inLockOrder,
+            List<Set<String>> streams,
+            List<Integer> callerIndex,
+            AppendRoutingTable routingTable) {
         this.inLockOrder = inLockOrder;
         this.streams = streams;
         this.callerIndex = callerIndex;
-        this.routes = routes;
+        this.routingTable = routingTable;
     }
 
     /**
@@ -44,21 +47,22 @@ public final class AppendPlan {
      *
      * @throws AppendRefusedException if any append in the batch is invalid
      */
-    public static AppendPlan of(List<Append> batch, Routes routes, Codec codec, Settings settings, Platform platform) {
+    public static AppendPlan of(
+            List<Append> batch, AppendRoutingTable routingTable, Codec codec, Settings settings, Platform platform) {
         if (batch.isEmpty()) {
             throw new AppendRefusedException("an empty batch was appended; pass at least one append");
         }
-        BatchEncoder encoder = new BatchEncoder(batch, codec, settings);
+        AppendPayloadEncoder encoder = new AppendPayloadEncoder(batch, codec, settings);
         List<EntityAppend> resolved = new ArrayList<>(batch.size());
         List<Set<String>> streams = new ArrayList<>(batch.size());
         for (Append append : batch) {
             refuseWithoutEvent(append);
-            Routes.TargetStreams targetStreams = routes.of(append);
+            AppendRoutingTable.TargetStreams targetStreams = routingTable.of(append);
             resolved.add(resolve(append, targetStreams, encoder, platform));
             streams.add(targetStreams.names());
         }
         if (batch.size() == 1) {
-            return new AppendPlan(resolved, streams, List.of(0), routes);
+            return new AppendPlan(resolved, streams, List.of(0), routingTable);
         }
         List<Integer> order = IntStream.range(0, batch.size())
                 .boxed()
@@ -68,7 +72,7 @@ public final class AppendPlan {
                 order.stream().map(resolved::get).toList(),
                 order.stream().map(streams::get).toList(),
                 order,
-                routes);
+                routingTable);
     }
 
     /** Returns the appends sorted by entity. Appends to the same entity keep the caller's order. */
@@ -87,7 +91,7 @@ public final class AppendPlan {
 
     private Appended appended(EntityAppend append, Set<String> streams, Result result) {
         if (result instanceof Result.Repeated repeated) {
-            return new Appended(append.entity(), repeated.events(), routes.names(repeated.streams()), true);
+            return new Appended(append.entity(), repeated.events(), routingTable.names(repeated.streams()), true);
         }
         long version = ((Result.Written) result).version() - append.events().size();
         List<Appended.Id> ids = new ArrayList<>(append.events().size());
@@ -105,7 +109,10 @@ public final class AppendPlan {
     }
 
     private static EntityAppend resolve(
-            Append append, Routes.TargetStreams targetStreams, BatchEncoder encoder, Platform platform) {
+            Append append,
+            AppendRoutingTable.TargetStreams targetStreams,
+            AppendPayloadEncoder encoder,
+            Platform platform) {
         List<Route> where = targetStreams.routes(append.entity());
         long headers = NewEvent.size(append.headers());
         List<NewEvent> events = new ArrayList<>(append.events().size());

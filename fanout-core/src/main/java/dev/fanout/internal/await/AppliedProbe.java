@@ -7,8 +7,8 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.topology.ChildFilter;
-import dev.fanout.internal.topology.DeliveryPath;
-import dev.fanout.internal.topology.DeliveryPath.Link;
+import dev.fanout.internal.topology.UpstreamChain;
+import dev.fanout.internal.topology.UpstreamChain.Link;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
@@ -24,21 +24,21 @@ import java.util.Optional;
 public final class AppliedProbe {
 
     private final Store<?> store;
-    private final DeliveryPath deliveryPath;
+    private final UpstreamChain upstreamChain;
     private final Duration timeout;
     private final EntityRef entity;
     private final long first;
     private Appended.Id awaited;
     private boolean passes;
 
-    public AppliedProbe(Store<?> store, DeliveryPath deliveryPath, Appended appended, Duration timeout) {
+    public AppliedProbe(Store<?> store, UpstreamChain upstreamChain, Appended appended, Duration timeout) {
         this.store = store;
-        this.deliveryPath = deliveryPath;
+        this.upstreamChain = upstreamChain;
         this.timeout = timeout;
         this.entity = appended.entity();
         this.first = appended.events().get(0).version();
         this.awaited = appended.last();
-        this.passes = deliveryPath.filters().isEmpty();
+        this.passes = upstreamChain.filters().isEmpty();
     }
 
     /** Returns the awaited event, as far as it is known. */
@@ -48,7 +48,7 @@ public final class AppliedProbe {
 
     /** Returns the outcome, or empty if there is none yet. */
     public Optional<Applied> query(Layout layout) {
-        Optional<Gate> gate = gate(deliveryPath.links().get(0), layout);
+        Optional<Gate> gate = gate(upstreamChain.links().get(0), layout);
         if (!hasReached(gate) && (gate.map(Gate::parked).orElse(false) || isParkedUpstream(layout))) {
             return Optional.of(Applied.PARKED);
         }
@@ -59,7 +59,7 @@ public final class AppliedProbe {
             return Optional.of(isAwaitedEvent() ? Applied.APPLIED : Applied.FILTERED);
         }
 
-        return layout.attachment(deliveryPath.links().get(0).child())
+        return layout.attachment(upstreamChain.links().get(0).child())
                 .flatMap(layout::filling)
                 .filter(this::isBackfilling)
                 .map(rebuild -> Applied.REBUILDING);
@@ -115,7 +115,7 @@ public final class AppliedProbe {
     /** If a filter throws, the event counts as passing and the cursor decides. */
     private boolean passes(Event event) {
         try (CallWatchdog callWatchdog = CallWatchdog.unreported(store.platform(), timeout)) {
-            for (ChildFilter filter : deliveryPath.filters()) {
+            for (ChildFilter filter : upstreamChain.filters()) {
                 if (!filter.test(event, callWatchdog)) {
                     return false;
                 }
@@ -128,7 +128,7 @@ public final class AppliedProbe {
 
     /** Upstream children run no user code except filters, so only those with a filter can park an event. */
     private boolean isParkedUpstream(Layout layout) {
-        return deliveryPath.links().stream()
+        return upstreamChain.links().stream()
                 .skip(1)
                 .filter(link -> !link.childFilter().acceptsAll())
                 .anyMatch(link -> gate(link, layout)

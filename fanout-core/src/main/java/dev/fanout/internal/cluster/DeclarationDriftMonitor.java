@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Layout;
 import java.util.HashSet;
 import java.util.Set;
@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  */
 public final class DeclarationDriftMonitor {
 
-    private static final SafeLogger LOG = SafeLogger.of(DeclarationDriftMonitor.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(DeclarationDriftMonitor.class);
 
     private final Set<String> detached = new HashSet<>();
     private Set<String> unknown = Set.of();

@@ -5,10 +5,10 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Rebuild;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.ChildRegistry;
-import dev.fanout.internal.topology.DeliveryPath;
 import dev.fanout.internal.topology.ProjectionCapabilities;
+import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  */
 public final class NodeCapabilities {
 
-    private static final SafeLogger LOG = SafeLogger.of(NodeCapabilities.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(NodeCapabilities.class);
 
     private final ChildRegistry<?> childRegistry;
     private final Set<String> functions;
@@ -89,7 +89,7 @@ public final class NodeCapabilities {
     static Set<String> requiredToRun(Attachment child, Layout layout) {
         Set<String> needs = new TreeSet<>(Set.of(generationCapability(child)));
         if (layout.filling(child).isPresent()) {
-            DeliveryPath.upstream(layout, child).forEach(parent -> needs.add(parent.child()));
+            UpstreamChain.upstream(layout, child).forEach(parent -> needs.add(parent.child()));
         }
         return needs;
     }

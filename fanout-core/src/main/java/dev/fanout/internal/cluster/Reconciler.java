@@ -7,7 +7,7 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.spi.Lease;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Reconciler implements Worker, LeaseGuard {
 
-    private static final SafeLogger LOG = SafeLogger.of(Reconciler.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(Reconciler.class);
 
     /** Supplies the resources that this node could run, and their workers. */
     public interface Jobs {

@@ -2,7 +2,7 @@
 package dev.fanout.internal.cluster;
 
 import dev.fanout.FanoutListener;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Leases.Incarnation;
 
@@ -12,7 +12,7 @@ import dev.fanout.spi.Leases.Incarnation;
  */
 public final class RestoreDetector {
 
-    private static final SafeLogger LOG = SafeLogger.of(RestoreDetector.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(RestoreDetector.class);
     private static final int NONE = -1;
 
     private final Attachments attachments;

@@ -2,7 +2,7 @@
 package dev.fanout.internal.cluster;
 
 import dev.fanout.FanoutListener;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Node;
 import java.time.Duration;
@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  */
 public final class UnownedChildMonitor {
 
-    private static final SafeLogger LOG = SafeLogger.of(UnownedChildMonitor.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(UnownedChildMonitor.class);
 
     private final long gracePeriod;
     private final FanoutListener listener;
@@ -42,10 +42,10 @@ public final class UnownedChildMonitor {
             since.putIfAbsent(child, now);
             if (now - since.getOrDefault(child, now) >= gracePeriod && reported.add(child)) {
                 LOG.warn(
-                        "child={} is attached, and no live node can run it: start a process that declares it and knows its events,"
-                                + " for a queue with the functions that its instances filter by, after a rebuild beside with a"
-                                + " projection that implements Generations, during a rebuild with the children upstream of it,"
-                                + " or detach it",
+                        "child={} is attached, and no live node can run it: start a process that declares the child and handles all"
+                                + " its event types, or detach the child. For a queue, the process must also register the filter"
+                                + " functions of its instances. After a BESIDE rebuild, the projection must implement Generations."
+                                + " During a rebuild, the process must also declare the upstream children",
                         child);
                 listener.unowned(child);
             }

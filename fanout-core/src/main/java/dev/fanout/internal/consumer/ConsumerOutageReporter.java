@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
-import dev.fanout.internal.lag.ConsumerOutagePublisher;
+import dev.fanout.internal.lag.StoredConsumerOutages;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
@@ -12,13 +12,13 @@ import java.util.function.BooleanSupplier;
 /** Logs, and publishes to the status, that nothing succeeds in one consumer. For use by one thread at a time. */
 final class ConsumerOutageReporter {
 
-    private static final SafeLogger LOG = SafeLogger.of(ConsumerOutageReporter.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(ConsumerOutageReporter.class);
 
     /** Long enough for a {@link UntriedItemProbe} to get past a few dozen poison items without a warning. */
     private static final long WARN_AFTER = Duration.ofSeconds(5).toNanos();
 
     private final String queue;
-    private final ConsumerOutagePublisher consumerOutagePublisher;
+    private final StoredConsumerOutages storedConsumerOutages;
     private final long reportAfter;
     private final WarningThrottle warnings;
     private final Platform platform;
@@ -32,12 +32,12 @@ final class ConsumerOutageReporter {
 
     ConsumerOutageReporter(
             String queue,
-            ConsumerOutagePublisher consumerOutagePublisher,
+            StoredConsumerOutages storedConsumerOutages,
             Duration late,
             WarningThrottle warnings,
             Platform platform) {
         this.queue = queue;
-        this.consumerOutagePublisher = consumerOutagePublisher;
+        this.storedConsumerOutages = storedConsumerOutages;
         this.reportAfter = AsyncCalls.nanos(late);
         this.warnings = warnings;
         this.platform = platform;
@@ -89,9 +89,9 @@ final class ConsumerOutageReporter {
             }
             if (failing && elapsed >= reportAfter) {
                 reported = true;
-                consumerOutagePublisher.report(queue, Duration.ofNanos(elapsed), cause);
+                storedConsumerOutages.report(queue, Duration.ofNanos(elapsed), cause);
             } else if (reported) {
-                consumerOutagePublisher.clear(queue);
+                storedConsumerOutages.clear(queue);
                 reported = false;
             }
         } catch (RuntimeException failure) {
@@ -100,7 +100,7 @@ final class ConsumerOutageReporter {
         }
         long now = platform.nanoTime();
         long untilLate = since + reportAfter - now;
-        long refresh = ConsumerOutagePublisher.REFRESH.toNanos();
+        long refresh = StoredConsumerOutages.REFRESH.toNanos();
         checkAt = now + (untilLate > 0 ? Math.min(untilLate, refresh) : refresh);
     }
 

@@ -4,7 +4,7 @@ package dev.fanout.internal.consumer;
 import dev.fanout.FanoutListener;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DepthMonitor {
 
-    private static final SafeLogger LOG = SafeLogger.of(DepthMonitor.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(DepthMonitor.class);
 
     /** Counting stops at this depth. */
     static final int MAX_COUNTED = 1_000;
@@ -51,7 +51,7 @@ final class DepthMonitor {
     private final FanoutListener listener;
     private final WarningThrottle warnings;
     private final WorkerRunner workerRunner;
-    private final BacklogPager pages;
+    private final NonEmptyInstancePager pages;
     private final Platform platform;
 
     /** The instances that were last reported as not empty, least recently counted first. */
@@ -76,7 +76,7 @@ final class DepthMonitor {
         this.listener = listener;
         this.platform = store.platform();
         this.recountedAt = platform.nanoTime();
-        this.pages = new BacklogPager(queue, claims, PAGE_SIZE);
+        this.pages = new NonEmptyInstancePager(queue, claims, PAGE_SIZE);
         this.workerRunner = new WorkerRunner(store.platform(), new CountWorker(), databaseOutageTracker);
     }
 

@@ -8,9 +8,9 @@ import dev.fanout.Queue.Dead;
 import dev.fanout.Queue.Item;
 import dev.fanout.Queue.Settled;
 import dev.fanout.Settings;
-import dev.fanout.internal.consumer.ClaimScheduler.ClaimMode;
-import dev.fanout.internal.log.EventCache;
-import dev.fanout.internal.log.EventCache.Found;
+import dev.fanout.internal.consumer.RoundRobinInstanceSelector.ClaimMode;
+import dev.fanout.internal.log.QueueItemEventCache;
+import dev.fanout.internal.log.QueueItemEventCache.Found;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.Claims.Claim;
@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 
 /**
  * Claims and settles the items of one queue for all consumers in this process. Thread-safe.
- * <p>A claim tries the instances that {@link ClaimScheduler} selects. Those claimed singly come first, so that released
+ * <p>A claim tries the instances that {@link RoundRobinInstanceSelector} selects. Those claimed singly come first, so that released
  * or abandoned items are not starved by instances that are never empty; the rest are claimed in bulk. The claimer scans
  * for instances when it finds nothing, and also periodically, so that a previously empty instance does not wait for all
  * others to drain.
@@ -52,14 +52,14 @@ public final class ItemClaimer {
     private final String queue;
     private final Claims claims;
     private final Settings settings;
-    private final BacklogScanner backlogScanner;
+    private final NonEmptyInstanceScanner instanceScanner;
     private final Backoff backoff;
-    private final EventCache eventCache;
+    private final QueueItemEventCache itemEventCache;
     private final DepthMonitor depths;
-    private final BacklogPager probed;
-    private final ClaimScheduler claimScheduler = new ClaimScheduler();
+    private final NonEmptyInstancePager probed;
+    private final RoundRobinInstanceSelector instanceSelector = new RoundRobinInstanceSelector();
     private final List<Runnable> waiting = new CopyOnWriteArrayList<>();
-    /** The generation of {@link EventCache} in which the scheduler's instances were read. */
+    /** The generation of {@link QueueItemEventCache} in which the scheduler's instances were read. */
     private volatile long instancesGeneration;
 
     ItemClaimer(
@@ -67,27 +67,27 @@ public final class ItemClaimer {
             Claims claims,
             Settings settings,
             Platform platform,
-            EventCache eventCache,
+            QueueItemEventCache itemEventCache,
             DepthMonitor depths) {
         this.queue = queue;
         this.claims = claims;
         this.settings = settings;
-        this.backlogScanner = new BacklogScanner(queue, claims, claimScheduler, platform);
+        this.instanceScanner = new NonEmptyInstanceScanner(queue, claims, instanceSelector, platform);
         this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
-        this.eventCache = eventCache;
+        this.itemEventCache = itemEventCache;
         this.depths = depths;
-        this.probed = new BacklogPager(queue, claims, PROBED_INSTANCES);
+        this.probed = new NonEmptyInstancePager(queue, claims, PROBED_INSTANCES);
     }
 
     /** Claims up to {@code most} items from any instances. */
     public List<Item> claim(int most, Duration lease) {
-        boolean overdue = backlogScanner.scanIfDue(settings.pollInterval());
+        boolean overdue = instanceScanner.scanIfDue(settings.pollInterval());
         List<Item> items = claimInTurn(most, lease);
         if (!items.isEmpty()) {
             return items;
         }
         if (!overdue) {
-            backlogScanner.scan();
+            instanceScanner.scan();
         }
         return claimAnywhere(most, lease);
     }
@@ -98,7 +98,7 @@ public final class ItemClaimer {
             int left = most - items.size();
             if (left > 0) {
                 try {
-                    items.addAll(claim(claimScheduler.next(mode, left), left, mode, lease));
+                    items.addAll(claim(instanceSelector.next(mode, left), left, mode, lease));
                 } catch (RuntimeException failure) {
                     if (items.isEmpty()) {
                         throw failure;
@@ -112,9 +112,9 @@ public final class ItemClaimer {
 
     /** The caller backs off after an empty result, so this must not skip any instance with a due item. */
     private List<Item> claimAnywhere(int most, Duration lease) {
-        List<Item> items = claim(claimScheduler.nextPage(ClaimMode.BULK), most, ClaimMode.BULK, lease);
+        List<Item> items = claim(instanceSelector.nextPage(ClaimMode.BULK), most, ClaimMode.BULK, lease);
         return items.isEmpty()
-                ? claim(claimScheduler.nextPage(ClaimMode.SINGLE), most, ClaimMode.SINGLE, lease)
+                ? claim(instanceSelector.nextPage(ClaimMode.SINGLE), most, ClaimMode.SINGLE, lease)
                 : items;
     }
 
@@ -130,11 +130,11 @@ public final class ItemClaimer {
                     ? claims.claim(numbers, most, lease, settings.attempts())
                     : claims.claimPlain(numbers, most, lease);
         } finally {
-            claimScheduler.claimed(lines, got, got.size() == most, mode);
+            instanceSelector.claimed(lines, got, got.size() == most, mode);
         }
-        long generation = eventCache.generation();
+        long generation = itemEventCache.generation();
         if (generation != readIn) {
-            claimScheduler.clear();
+            instanceSelector.clear();
             instancesGeneration = generation;
             return itemsOfStaleInstances(lines, got);
         }
@@ -158,24 +158,24 @@ public final class ItemClaimer {
         if (!others.isEmpty()) {
             claims.hold(others, new Holding(false, Duration.ZERO, false, 0, null));
         }
-        backlogScanner.scan();
+        instanceScanner.scan();
         return items(
                 lines, got.stream().filter(claim -> ours.contains(claim.line())).toList());
     }
 
     /** Claims from matching instances, whether or not it is their turn. */
     List<Item> claimOutOfTurn(Predicate<Line> wanted, int most, Duration lease) {
-        backlogScanner.scanIfDue(settings.pollInterval());
-        List<Line> lines = claimScheduler.outOfTurn(wanted);
+        instanceScanner.scanIfDue(settings.pollInterval());
+        List<Line> lines = instanceSelector.outOfTurn(wanted);
         List<Item> items = claim(lines, most, ClaimMode.BULK, lease);
         return items.isEmpty()
-                ? claim(lines.stream().limit(ClaimScheduler.SINGLE).toList(), most, ClaimMode.SINGLE, lease)
+                ? claim(lines.stream().limit(RoundRobinInstanceSelector.SINGLE).toList(), most, ClaimMode.SINGLE, lease)
                 : items;
     }
 
     /** Returns the nanoseconds until a claim can find items that are already enqueued. */
     long nextScanIn() {
-        return backlogScanner.dueIn();
+        return instanceScanner.dueIn();
     }
 
     /** Claims up to {@code most} items of one instance. */
@@ -206,7 +206,7 @@ public final class ItemClaimer {
             got = claims.claim(number, most, lease, settings.attempts());
             depths.touched(line);
         }
-        claimScheduler.claimed(List.of(line), got, false, ClaimMode.SINGLE);
+        instanceSelector.claimed(List.of(line), got, false, ClaimMode.SINGLE);
         return items(List.of(line), got);
     }
 
@@ -220,7 +220,7 @@ public final class ItemClaimer {
         List<Claim> gone = new ArrayList<>();
         List<Claim> unreadable = new ArrayList<>();
         for (Claim claim : got) {
-            EventCache.EventKey eventKey = EventCache.EventKey.of(claim);
+            QueueItemEventCache.EventKey eventKey = QueueItemEventCache.EventKey.of(claim);
             Event event = found.events().get(eventKey);
             Line line = names.get(claim.line());
             if (event != null && line != null) {
@@ -251,7 +251,7 @@ public final class ItemClaimer {
     /** Reads the events. On failure, releases the claims so that they need not wait for their lease to expire. */
     private Found read(List<Claim> got, Map<Long, Line> lines) {
         try {
-            return eventCache.of(queue, got);
+            return itemEventCache.of(queue, got);
         } catch (RuntimeException unread) {
             try {
                 releaseClaims(got, lines, new Holding(false, pauseOf(got), false, 0, null));
@@ -315,7 +315,7 @@ public final class ItemClaimer {
 
     private boolean settled(Line line) {
         depths.touched(line);
-        return claimScheduler.settled(line);
+        return instanceSelector.settled(line);
     }
 
     private Settled splitByOutcome(List<? extends Item> items, UnaryOperator<List<Claim>> how) {
@@ -350,12 +350,12 @@ public final class ItemClaimer {
             return List.of();
         }
         List<Claims.Dead> dead = claims.dead(List.of(line.get().no()), limit);
-        Map<EventCache.EventKey, Event> events = eventCache
+        Map<QueueItemEventCache.EventKey, Event> events = itemEventCache
                 .of(queue, dead.stream().map(Claims.Dead::claim).toList())
                 .events();
         List<Dead> all = new ArrayList<>();
         for (Claims.Dead one : dead) {
-            Event event = events.get(EventCache.EventKey.of(one.claim()));
+            Event event = events.get(QueueItemEventCache.EventKey.of(one.claim()));
             if (event != null) {
                 all.add(new Dead(new ClaimedItem(queue, line.get(), one.claim(), event), one.cause(), one.diedAt()));
             }
@@ -382,7 +382,7 @@ public final class ItemClaimer {
 
     /** Records that items were enqueued, and wakes the consumers. */
     public void enqueued() {
-        backlogScanner.enqueued();
+        instanceScanner.enqueued();
         depths.enqueued();
         waiting.forEach(Runnable::run);
     }

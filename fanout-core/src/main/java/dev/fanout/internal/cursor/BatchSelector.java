@@ -11,7 +11,7 @@ import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.RetryTracker;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
-import dev.fanout.internal.log.RecordSource;
+import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.internal.lookahead.RetryLookahead;
 import dev.fanout.internal.lookahead.TenantLookahead;
 import dev.fanout.spi.Log;
@@ -48,7 +48,7 @@ final class BatchSelector {
     private List<LogRecord> buffer = List.of();
     private boolean hasTenants;
     private long nanosPerEvent;
-    private int lastTaken;
+    private int lastSelectedCount;
     private long noLookaheadUntil;
 
     /** Not part of the {@link Selection}, because a failed read returns none. */
@@ -101,11 +101,11 @@ final class BatchSelector {
     /** Selects the records at the cursor. */
     Selection select(CursorState<?> cursorState, RetryTracker failing) {
         long position = cursorState.cursor().position();
-        RecordSource source = partitionReader.source();
+        RecordSourceKind source = partitionReader.source();
         boolean mayLookAhead = source.canLookAhead() && position >= noLookaheadUntil;
         boolean isSlow = nanosPerEvent * settings.slabRecords() > SLOW_BATCH_NANOS;
         usedLookahead = mayLookAhead && !source.needsVerification() && hasTenants && isSlow;
-        Selection selection = usedLookahead ? withTenantLookahead(position, cursorState) : slab(position);
+        Selection selection = usedLookahead ? withTenantLookahead(position, cursorState) : selectBatch(position);
         return mayLookAhead && RetryLookahead.isNeeded(selection.records(), failing.entities(), cursorState.ahead())
                 ? withRetryLookahead(selection, failing, cursorState)
                 : selection;
@@ -141,14 +141,14 @@ final class BatchSelector {
      * look ahead for other entities. A new generation uses a limit of one entity: it can wait, and must not go live by
      * parking events that an outage rejected.
      */
-    boolean isTooQuiet(BatchPlan plan, RetryTracker failing, boolean isNewGeneration) {
-        int few = isNewGeneration ? 1 : ChildHealth.MAX_POISON_ENTITIES;
-        return failing.entities().size() <= few
-                && plan.due().stream().map(Due::entityNo).distinct().count() <= few
+    boolean hasTooLittleTraffic(BatchPlan plan, RetryTracker failing, boolean isNewGeneration) {
+        int maxFailingEntities = isNewGeneration ? 1 : ChildHealth.MAX_POISON_ENTITIES;
+        return failing.entities().size() <= maxFailingEntities
+                && plan.due().stream().map(Due::entityNo).distinct().count() <= maxFailingEntities
                 && (!partitionReader.source().canLookAhead() || failing.rulesOutOutage(platform.nanoTime()));
     }
 
-    private Selection slab(long position) {
+    private Selection selectBatch(long position) {
         buffer = List.of();
         Log.Slab slab = partitionReader.read(position, batchSizer.records(), batchSizer.bytes());
         hasTenants = hasTenants
@@ -172,7 +172,7 @@ final class BatchSelector {
     }
 
     private Selection withTenantLookahead(long position, CursorState<?> cursorState) {
-        int wanted = Math.min(Math.max(4 * lastTaken, MIN_SELECTION), Math.max(1, settings.slabRecords() / 2));
+        int wanted = Math.min(Math.max(4 * lastSelectedCount, MIN_SELECTION), Math.max(1, settings.slabRecords() / 2));
         List<LogRecord> slab = buffered(position);
         if (slab.size() < wanted) {
             Log.Slab read = partitionReader.read(position, Math.max(wanted, batchSizer.records()), batchSizer.bytes());
@@ -183,18 +183,19 @@ final class BatchSelector {
             }
         }
         List<LogRecord> records = new ArrayList<>(slab.subList(0, Math.min(wanted, slab.size())));
-        int own = records.size();
+        int batchSize = records.size();
         records.addAll(
-                tenantLookahead.beyondBatch(position, records.get(own - 1).position() + 1, cursorState.ahead()));
-        return new Selection(records, own, Optional.empty(), Lookahead.TENANT);
+                tenantLookahead.beyondBatch(position, records.get(batchSize - 1).position() + 1, cursorState.ahead()));
+        return new Selection(records, batchSize, Optional.empty(), Lookahead.TENANT);
     }
 
     /** Records that a step took {@code nanos} in total. */
-    void took(Selection selection, DeliveryAttempt<?> deliveryAttempt, long nanos) {
-        lastTaken = deliveryAttempt.deliveredCount();
-        batchSizer.took(selection.lookahead() == Lookahead.NONE ? selection.slab() : lastTaken, nanos);
-        if (lastTaken > 0) {
-            nanosPerEvent = deliveryAttempt.deliveryNanos() / lastTaken;
+    void recordDuration(Selection selection, DeliveryAttempt<?> deliveryAttempt, long nanos) {
+        lastSelectedCount = deliveryAttempt.deliveredCount();
+        batchSizer.recordDuration(
+                selection.lookahead() == Lookahead.NONE ? selection.slab() : lastSelectedCount, nanos);
+        if (lastSelectedCount > 0) {
+            nanosPerEvent = deliveryAttempt.deliveryNanos() / lastSelectedCount;
         }
     }
 

@@ -99,7 +99,8 @@ public record ChildRuntime<T>(
             BooleanSupplier owned,
             Platform platform) {
         if (queueDeliveryFactory != null) {
-            return queueDeliveryFactory.make(childFilter, projectionInvoker, cursorState, cursorStoreAccess, platform);
+            return queueDeliveryFactory.create(
+                    childFilter, projectionInvoker, cursorState, cursorStoreAccess, platform);
         }
         if (streamForwarding != null) {
             return BatchDelivery.forward();
@@ -130,8 +131,8 @@ public record ChildRuntime<T>(
     }
 
     /** Signals the relay if a committed checkpoint forwarded records. */
-    void onCheckpoint(Advance step) {
-        if (streamForwarding != null && !step.forwarded().isEmpty()) {
+    void onCheckpoint(Advance checkpoint) {
+        if (streamForwarding != null && !checkpoint.forwarded().isEmpty()) {
             streamForwarding.written().run();
         }
     }

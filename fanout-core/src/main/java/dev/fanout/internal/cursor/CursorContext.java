@@ -4,7 +4,7 @@ package dev.fanout.internal.cursor;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
 import dev.fanout.internal.await.WaiterRegistry;
-import dev.fanout.internal.lag.RecentFailures;
+import dev.fanout.internal.lag.PartitionFailureBuffer;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.LeaseGuard;
@@ -23,7 +23,7 @@ public record CursorContext(
         FanoutListener listener,
         LeaseGuard leaseGuard,
         WaiterRegistry waiterRegistry,
-        RecentFailures recentFailures,
+        PartitionFailureBuffer failureBuffer,
         BiConsumer<String, String> unknownEventHandler,
         Platform platform) {
 
@@ -36,7 +36,7 @@ public record CursorContext(
                 listener,
                 leaseGuard,
                 waiterRegistry,
-                recentFailures,
+                failureBuffer,
                 unknownEventHandler,
                 platform);
     }

@@ -39,8 +39,8 @@ final class CursorPacer {
     }
 
     /** Starts a pause and returns its length: what the projection requested, or else the backoff for this attempt. */
-    Duration pause(Outcome refusal, int attempt) {
-        Duration length = refusal instanceof Outcome.Retry retry ? DeliveryResult.pause(retry) : backoff.delay(attempt);
+    Duration pause(Outcome failure, int attempt) {
+        Duration length = failure instanceof Outcome.Retry retry ? DeliveryResult.pause(retry) : backoff.delay(attempt);
         pause = new Deadline(platform.nanoTime(), length);
         return length;
     }

@@ -7,9 +7,9 @@ import dev.fanout.Outcome;
 import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.RetryTracker.Poison;
-import dev.fanout.internal.lag.RecentFailures;
+import dev.fanout.internal.lag.PartitionFailureBuffer;
 import dev.fanout.internal.runtime.HangListener;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Distances.Failed;
@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the delivery results of one partition of a child to the listener, the logger, threads in {@code awaitApplied}
- * and {@link RecentFailures}.
+ * and {@link PartitionFailureBuffer}.
  */
 public final class CursorReporter implements HangListener {
 
-    private static final SafeLogger LOG = SafeLogger.of(CursorWorker.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(CursorWorker.class);
 
     private final int attachment;
     private final String declared;
@@ -34,7 +34,7 @@ public final class CursorReporter implements HangListener {
     private final int partition;
     private final FanoutListener listener;
     private final WaiterRegistry waiterRegistry;
-    private final RecentFailures failed;
+    private final PartitionFailureBuffer failed;
     private final BiConsumer<String, String> unknownEventHandler;
 
     private int failures;
@@ -45,7 +45,7 @@ public final class CursorReporter implements HangListener {
                 partition,
                 node.listener(),
                 node.waiterRegistry(),
-                node.recentFailures(),
+                node.failureBuffer(),
                 node.unknownEventHandler());
     }
 
@@ -54,7 +54,7 @@ public final class CursorReporter implements HangListener {
             int partition,
             FanoutListener listener,
             WaiterRegistry waiterRegistry,
-            RecentFailures failed,
+            PartitionFailureBuffer failed,
             BiConsumer<String, String> unknownEventHandler) {
         this.attachment = attachment.no();
         this.declared = attachment.declared();
@@ -72,13 +72,13 @@ public final class CursorReporter implements HangListener {
     }
 
     /** Reports a committed checkpoint. */
-    void checkpointed(Advance step, List<LogRecord> acknowledged) {
+    void checkpointed(Advance checkpoint, List<LogRecord> acknowledged) {
         List<Event> events = acknowledged.stream().map(LogRecord::event).toList();
         waiterRegistry.applied(child, events);
         if (!events.isEmpty()) {
             listener.acknowledged(child, partition, events);
         }
-        Counts now = step.to().counts().minus(step.from().counts());
+        Counts now = checkpoint.to().counts().minus(checkpoint.from().counts());
         listener.delivered(child, partition, now.applied(), now.gated(), now.skipped(), now.filtered());
         if (now.lost() > 0) {
             LOG.warn(
@@ -87,7 +87,7 @@ public final class CursorReporter implements HangListener {
                     child,
                     partition,
                     now.lost());
-            if (step.attachment().target().isPresent()) {
+            if (checkpoint.attachment().target().isPresent()) {
                 LOG.warn(
                         "child={} publishes to a stream, which those records never reach: all children below it are marked"
                                 + " as in need of a rebuild, too",
@@ -98,11 +98,11 @@ public final class CursorReporter implements HangListener {
     }
 
     /** Reports a failed attempt that is retried after {@code pause}. Tolerates a cause whose message throws. */
-    void failed(Outcome refusal, long position, Duration pause) {
+    void failed(Outcome failedOutcome, long position, Duration pause) {
         failures++;
-        String why = DeliveryResult.describe(refusal);
-        failed.add(new Failed(attachment, partition, why));
-        Throwable cause = refusal instanceof Outcome.Failed thrown ? thrown.cause() : null;
+        String description = DeliveryResult.describe(failedOutcome);
+        failed.add(new Failed(attachment, partition, description));
+        Throwable cause = failedOutcome instanceof Outcome.Failed thrown ? thrown.cause() : null;
         if (failures == 1) {
             warnThrottled(
                     "failed a delivery",
@@ -110,10 +110,10 @@ public final class CursorReporter implements HangListener {
                     child,
                     partition,
                     position,
-                    why,
+                    description,
                     cause);
         }
-        if (refusal instanceof Outcome.Unknown unknown) {
+        if (failedOutcome instanceof Outcome.Unknown unknown) {
             unknownEventHandler.accept(declared, unknown.why());
         }
         listener.failed(child, partition, failures, cause, pause);
@@ -176,7 +176,7 @@ public final class CursorReporter implements HangListener {
     void parked(List<Poison> parked) {
         for (Poison one : parked) {
             LogRecord record = one.record();
-            String why = DeliveryResult.describe(one.refusal());
+            String description = DeliveryResult.describe(one.failure());
             warnThrottled(
                     "parked an entity, see children().parked(..)",
                     "child={} partition={} parked {} at version={} after attempts={}: {}",
@@ -185,9 +185,9 @@ public final class CursorReporter implements HangListener {
                     record.event().entity(),
                     record.event().version(),
                     one.attempts(),
-                    why);
-            failed.add(new Failed(attachment, partition, why));
-            listener.parked(child, partition, record.event(), why);
+                    description);
+            failed.add(new Failed(attachment, partition, description));
+            listener.parked(child, partition, record.event(), description);
             waiterRegistry.parked(child, record.event().entity());
         }
     }

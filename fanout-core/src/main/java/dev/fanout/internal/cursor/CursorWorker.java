@@ -13,26 +13,26 @@ import dev.fanout.internal.delivery.BatchPlan;
 import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.delivery.BatchPlanner;
 import dev.fanout.internal.delivery.BatchSizer;
+import dev.fanout.internal.delivery.ChildFilterRunner;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.ExternalDelivery;
-import dev.fanout.internal.delivery.FilterRunner;
 import dev.fanout.internal.delivery.PendingCheckpoint;
 import dev.fanout.internal.delivery.ProjectionInvoker;
 import dev.fanout.internal.delivery.RetryTracker;
 import dev.fanout.internal.delivery.RetryTracker.Poison;
-import dev.fanout.internal.log.CacheInvalidation;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
-import dev.fanout.internal.log.RecordSource;
+import dev.fanout.internal.log.PendingCacheInvalidation;
+import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.internal.lookahead.DeliveryOrder;
 import dev.fanout.internal.lookahead.TenantLookahead;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.FencedException;
@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  *   <li><b>Select</b> a batch at the cursor ({@link BatchSelector}).
  *   <li><b>Plan</b> it, dropping the records that the filter or the gate rejects ({@link BatchPlanner}).
  *   <li><b>Deliver</b> the rest in {@link DeliveryOrder}, and wait for every acknowledgement ({@link DeliveryAttempt}).
- *   <li><b>Checkpoint</b> the gates and the cursor, fenced by the lease ({@link BatchCheckpointer}). A transactional projection
+ *   <li><b>Checkpoint</b> the gates and the cursor, fenced by the lease ({@link BatchCheckpointBuilder}). A transactional projection
  *       commits its checkpoint during delivery, together with its own writes.
  * </ol>
  *
@@ -81,7 +81,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
 
-    private static final SafeLogger LOG = SafeLogger.of(CursorWorker.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(CursorWorker.class);
 
     private static final int FIRST_BATCH = 512;
 
@@ -95,7 +95,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     private final Attachment attachment;
     private final StreamPartition partition;
     private final ChildRuntime<T> childRuntime;
-    private final FilterRunner filterRunner;
+    private final ChildFilterRunner childFilterRunner;
     private final BatchDelivery<T> batchDelivery;
     private final CursorState<T> cursorState;
     private final PartitionReader partitionReader;
@@ -112,8 +112,8 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     private final CursorPacer pacer;
     private final Runnable signal;
     private final LogCache logCache;
-    private final CacheInvalidation cacheInvalidation;
-    private final RedeliveryScheduler redeliveryScheduler;
+    private final PendingCacheInvalidation pendingInvalidation;
+    private final RedeliveryTimeSlicer redeliveryTimeSlicer;
     private final CheckpointScheduler checkpointScheduler;
     private final Log log;
 
@@ -133,7 +133,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         this.partition = partition;
         this.childRuntime = childRuntime;
         this.logCache = cursorContext.logCache();
-        this.cacheInvalidation = new CacheInvalidation(logCache);
+        this.pendingInvalidation = new PendingCacheInvalidation(logCache);
         this.settings = cursorContext.settings();
         this.listener = cursorContext.listener();
         this.leaseGuard = cursorContext.leaseGuard();
@@ -151,24 +151,24 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 cursorState,
                 () -> leaseGuard.holds(lease),
                 platform);
-        this.filterRunner = new FilterRunner(
+        this.childFilterRunner = new ChildFilterRunner(
                 childRuntime.childFilter(),
                 childRuntime.pathFilter(),
                 projectionInvoker,
-                cursorStoreAccess.source() == RecordSource.HISTORY);
+                cursorStoreAccess.source() == RecordSourceKind.HISTORY);
         MemoryBudget memoryBudget = cursorContext.memoryBudget();
         this.parkedRedelivery = new ParkedRedelivery<>(
                 attachment,
                 partition.partition(),
                 cursorStoreAccess.parked(),
                 childRuntime,
-                filterRunner,
+                childFilterRunner,
                 batchDelivery,
                 new BatchSizer(memoryBudget, FIRST_PAGE),
                 platform,
                 cursorState,
                 this::onCheckpoint);
-        this.redeliveryScheduler = new RedeliveryScheduler(platform);
+        this.redeliveryTimeSlicer = new RedeliveryTimeSlicer(platform);
         Backoff backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.pacer = new CursorPacer(platform, backoff);
         this.retryTracker = new RetryTracker(childRuntime.childHealth(), settings, backoff);
@@ -212,7 +212,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     }
 
     @Override
-    public void grown() {
+    public void onLogAdvanced() {
         // Records published now cannot be due before the one that the worker is sleeping for.
         if (!pacer.isSleeping()) {
             signal.run();
@@ -221,13 +221,13 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
 
     /** Signals that a requeue or discard of parked events was requested. */
     public void parkedRequestArrived() {
-        redeliveryScheduler.request();
+        redeliveryTimeSlicer.request();
         signal.run();
     }
 
     /** Invalidates the cached state, which may be ahead of the store. The next step reloads it. */
     public void invalidate() {
-        cacheInvalidation.request();
+        pendingInvalidation.request();
     }
 
     /**
@@ -257,21 +257,21 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
             }
             if (partitionReader.source().needsVerification()) {
                 writePending();
-                if (!cursorState.isAsStored()) {
+                if (!cursorState.reloadAndCompare()) {
                     invalidate();
                 }
             }
-            if (cacheInvalidation.isRequested()) {
+            if (pendingInvalidation.isRequested()) {
                 writePending();
                 reload();
             }
-            if (redeliveryScheduler.tryClaimStep()) {
+            if (redeliveryTimeSlicer.tryClaimStep()) {
                 return redeliverParked();
             }
             return processBatch()
                     .orSooner(checkpointScheduler.nextStep())
                     .orSooner(batchDelivery.runBackgroundWork())
-                    .orSooner(redeliveryScheduler.isRequested() ? NextStep.NOW : NextStep.ON_SIGNAL);
+                    .orSooner(redeliveryTimeSlicer.isRequested() ? NextStep.NOW : NextStep.ON_SIGNAL);
         } catch (StoreUnavailableException lost) {
             invalidate();
             // The batch may have been too large for the network timeout.
@@ -282,7 +282,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
             listener.fenced(lease.resource());
             leaseGuard.lost(lease);
             return NextStep.ON_SIGNAL;
-        } catch (ForgottenException forgotten) {
+        } catch (ForgottenException stateMismatch) {
             listener.reloaded(lease.resource());
             invalidate();
             return NextStep.NOW;
@@ -314,10 +314,10 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
             invalidate();
             return NextStep.NOW;
         }
-        boolean lookedFurther = batchSelector.suspendLookahead(cursorState.position());
+        boolean usedLookahead = batchSelector.suspendLookahead(cursorState.position());
         invalidate();
         reload();
-        if (lookedFurther) {
+        if (usedLookahead) {
             return NextStep.NOW;
         }
         if (batchSizer.isSmallest()) {
@@ -329,12 +329,12 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     }
 
     private void reload() {
-        cacheInvalidation.apply();
+        pendingInvalidation.apply();
         cursorState.invalidate();
         retryTracker.clear();
         batchSelector.reset();
         checkpointScheduler.reset();
-        redeliveryScheduler.request();
+        redeliveryTimeSlicer.request();
     }
 
     /** Processes one page of a requeue or discard request. */
@@ -347,12 +347,13 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
             done = !pageResult.worked();
         } finally {
             if (!done) {
-                redeliveryScheduler.request();
+                redeliveryTimeSlicer.request();
             }
         }
         return pageResult
-                .refusal()
-                .map(refusal -> DeliveryResult.pausesPartition(refusal) ? pausePartition(refusal) : NextStep.NOW)
+                .failedOutcome()
+                .map(failedOutcome ->
+                        DeliveryResult.pausesPartition(failedOutcome) ? pausePartition(failedOutcome) : NextStep.NOW)
                 .orElse(NextStep.NOW);
     }
 
@@ -373,7 +374,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         StepProgress stepProgress = checkpoint(plannedBatch, attempt);
 
         long nanos = platform.nanoTime() - plannedBatch.begun();
-        batchSelector.took(selection, attempt, nanos);
+        batchSelector.recordDuration(selection, attempt, nanos);
         deliveryOrder.recordOverhead(nanos - attempt.deliveryNanos());
         return scheduleNext(plannedBatch, attempt, stepProgress);
     }
@@ -388,16 +389,16 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         BatchPlanner planner = new BatchPlanner(
                 selection.records(),
                 selection.slab(),
-                filterRunner,
+                childFilterRunner,
                 cursorState,
                 retryTracker,
                 childRuntime.latestOnly(),
                 platform,
                 begun);
         BatchPlan plan = planner.plan();
-        BatchCheckpointer<T> checkpointer = new BatchCheckpointer<>(
+        BatchCheckpointBuilder<T> checkpointBuilder = new BatchCheckpointBuilder<>(
                 plan, cursorState, childRuntime, this::onCheckpoint, parkedRedelivery.parkedUpTo(plan.first()));
-        return new PlannedBatch<>(selection, planner, checkpointer, begun);
+        return new PlannedBatch<>(selection, planner, checkpointBuilder, begun);
     }
 
     private DeliveryAttempt<T> deliver(PlannedBatch<T> plannedBatch) throws Exception {
@@ -408,7 +409,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 plannedBatch.plan(),
                 chunks,
                 batchDelivery,
-                plannedBatch.checkpointer(),
+                plannedBatch.checkpointBuilder(),
                 retryTracker,
                 () -> leaseGuard.holds(lease),
                 platform);
@@ -425,19 +426,19 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
             checkpointScheduler.reset();
         }
         if (plan.needsCheckpoint(cursorState.cursor().position()) || !poison.isEmpty()) {
-            Advance step = plannedBatch
-                    .checkpointer()
+            Advance checkpoint = plannedBatch
+                    .checkpointBuilder()
                     .checkpoint(poison.stream().map(Poison::blocked).toList());
-            boolean defer = deferrable && checkpointScheduler.recordBatch() && isRoutine(step);
+            boolean defer = deferrable && checkpointScheduler.recordBatch() && isRoutine(checkpoint);
             if (defer || cursorState.hasPending()) {
-                PendingCheckpoint pending = cursorState.defer(step, plan.acknowledged());
+                PendingCheckpoint pending = cursorState.defer(checkpoint, plan.acknowledged());
                 plan.markCheckpointed();
                 if (!defer || !checkpointScheduler.tryDefer(pending)) {
                     writePending();
                 }
             } else {
-                cursorState.writeOnly(step);
-                plannedBatch.checkpointer().written(step);
+                cursorState.writeWithoutCaching(checkpoint);
+                plannedBatch.checkpointBuilder().written(checkpoint);
             }
             cursorReporter.parked(poison);
         } else if (!deferrable) {
@@ -452,16 +453,16 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     private boolean isDeferrable(BatchPlan plan, DeliveryAttempt<T> attempt) {
         return batchDelivery instanceof ExternalDelivery
                 && !partitionReader.source().needsVerification()
-                && attempt.refusal() == null
+                && attempt.failure() == null
                 && retryTracker.isEmpty()
                 && cursorState.ahead().isEmpty()
                 && plan.ahead().isEmpty();
     }
 
     /** Returns whether a checkpoint neither parks nor loses a record. */
-    private static boolean isRoutine(Advance step) {
-        return step.parking().isEmpty()
-                && step.to().counts().lost() == step.from().counts().lost();
+    private static boolean isRoutine(Advance checkpoint) {
+        return checkpoint.parking().isEmpty()
+                && checkpoint.to().counts().lost() == checkpoint.from().counts().lost();
     }
 
     /** Writes the pending checkpoint, if there is one. If that fails, the next step resumes at the stored cursor. */
@@ -471,26 +472,26 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
             return;
         }
         checkpointScheduler.clear();
-        Advance step;
+        Advance checkpoint;
         try {
-            step = pending.build(log, partition);
-            cursorState.writeOnly(step);
+            checkpoint = pending.build(log, partition);
+            cursorState.writeWithoutCaching(checkpoint);
         } catch (RuntimeException | Error failure) {
             // MUST reload: the cached cursor and gates include the checkpoint.
             invalidate();
             throw failure;
         }
-        onCheckpoint(step, pending.acknowledged());
+        onCheckpoint(checkpoint, pending.acknowledged());
     }
 
     /** Reports the result of a batch, and decides whether to continue, wait for a retry or pause the partition. */
     private NextStep scheduleNext(PlannedBatch<T> plannedBatch, DeliveryAttempt<T> attempt, StepProgress stepProgress) {
         boolean stalled = !attempt.hasSucceeded() && !stepProgress.parked() && !stepProgress.settledAhead();
-        Outcome refusal = attempt.refusal();
-        if (refusal != null && (attempt.pausesPartition() || (stalled && retryTracker.suspectsOutage()))) {
-            return pausePartition(refusal);
+        Outcome failedOutcome = attempt.failure();
+        if (failedOutcome != null && (attempt.pausesPartition() || (stalled && retryTracker.suspectsOutage()))) {
+            return pausePartition(failedOutcome);
         }
-        report(refusal == null ? plannedBatch.planner().refusal() : refusal, stepProgress.parked());
+        report(failedOutcome == null ? plannedBatch.planner().lastFailure() : failedOutcome, stepProgress.parked());
         return stalled && plannedBatch.plan().settledFromStart() == 0
                 ? retryTracker.nextStep(plannedBatch.selection().dueIn(), platform.nanoTime())
                 : NextStep.NOW;
@@ -499,19 +500,20 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     /** Selects the entities to park, and marks them as parked in the plan. */
     private List<Poison> parkPoison(PlannedBatch<T> plannedBatch, DeliveryAttempt<T> deliveryAttempt) {
         BatchPlan plan = plannedBatch.plan();
-        boolean alone =
-                !deliveryAttempt.hasSucceeded() && batchSelector.isTooQuiet(plan, retryTracker, attachment.isCopy());
-        boolean cramped =
+        boolean noOtherTraffic = !deliveryAttempt.hasSucceeded()
+                && batchSelector.hasTooLittleTraffic(plan, retryTracker, attachment.isCopy());
+        boolean lookaheadFull =
                 !deliveryAttempt.hasSucceeded() && batchSelector.isFull(plannedBatch.selection(), cursorState);
-        List<Poison> poison = retryTracker.takePoison(plan, plannedBatch.begun(), platform.nanoTime(), alone, cramped);
+        List<Poison> poison =
+                retryTracker.takePoison(plan, plannedBatch.begun(), platform.nanoTime(), noOtherTraffic, lookaheadFull);
         poison.forEach(one -> plan.park(one.record().entityNo()));
         return poison;
     }
 
-    private void report(@Nullable Outcome refusal, boolean parked) {
-        if (refusal != null && !parked) {
+    private void report(@Nullable Outcome failedOutcome, boolean parked) {
+        if (failedOutcome != null && !parked) {
             cursorReporter.failed(
-                    refusal,
+                    failedOutcome,
                     cursorState.position(),
                     retryTracker.nextRetryIn(platform.nanoTime()).orElse(Duration.ZERO));
         } else if (retryTracker.isEmpty()) {
@@ -520,20 +522,20 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     }
 
     /** Pauses the whole partition, because nothing succeeds or the projection asked for a pause. */
-    private NextStep pausePartition(Outcome refusal) {
-        Duration length = pacer.pause(refusal, cursorReporter.failures() + 1);
-        cursorReporter.failed(refusal, cursorState.position(), length);
+    private NextStep pausePartition(Outcome failedOutcome) {
+        Duration length = pacer.pause(failedOutcome, cursorReporter.failures() + 1);
+        cursorReporter.failed(failedOutcome, cursorState.position(), length);
         return NextStep.after(length);
     }
 
-    private void onCheckpoint(Advance step, List<LogRecord> acknowledged) {
-        childRuntime.onCheckpoint(step);
-        cursorReporter.checkpointed(step, acknowledged);
+    private void onCheckpoint(Advance checkpoint, List<LogRecord> acknowledged) {
+        childRuntime.onCheckpoint(checkpoint);
+        cursorReporter.checkpointed(checkpoint, acknowledged);
     }
 
     /** A planned batch. {@code begun} is the monotonic time at which planning started. */
     private record PlannedBatch<T>(
-            Selection selection, BatchPlanner planner, BatchCheckpointer<T> checkpointer, long begun) {
+            Selection selection, BatchPlanner planner, BatchCheckpointBuilder<T> checkpointBuilder, long begun) {
 
         BatchPlan plan() {
             return planner.plan();

@@ -6,7 +6,7 @@ import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.delivery.BatchDelivery.CallResult;
 import dev.fanout.internal.delivery.BatchPlan;
 import dev.fanout.internal.delivery.BatchPlan.Due;
-import dev.fanout.internal.delivery.Checkpointer;
+import dev.fanout.internal.delivery.CheckpointBuilder;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.delivery.RetryTracker;
@@ -39,13 +39,13 @@ final class DeliveryAttempt<T> {
     private final BatchPlan plan;
     private final Iterator<List<Due>> chunks;
     private final BatchDelivery<T> batchDelivery;
-    private final Checkpointer checkpointer;
+    private final CheckpointBuilder checkpointBuilder;
     private final RetryTracker retryTracker;
     private final BooleanSupplier owned;
     private final Platform platform;
     private final Map<Long, Due> failedByEntity = new HashMap<>();
 
-    private @Nullable Outcome refusal;
+    private @Nullable Outcome failure;
     private boolean succeeded;
     private int deliveredCount;
     private long deliveryNanos;
@@ -54,14 +54,14 @@ final class DeliveryAttempt<T> {
             BatchPlan plan,
             Iterator<List<Due>> chunks,
             BatchDelivery<T> batchDelivery,
-            Checkpointer checkpointer,
+            CheckpointBuilder checkpointBuilder,
             RetryTracker retryTracker,
             BooleanSupplier owned,
             Platform platform) {
         this.plan = plan;
         this.chunks = chunks;
         this.batchDelivery = batchDelivery;
-        this.checkpointer = checkpointer;
+        this.checkpointBuilder = checkpointBuilder;
         this.retryTracker = retryTracker;
         this.owned = owned;
         this.platform = platform;
@@ -69,8 +69,8 @@ final class DeliveryAttempt<T> {
 
     /** Returns the last failure, or null if there was none. */
     @Nullable
-    Outcome refusal() {
-        return refusal;
+    Outcome failure() {
+        return failure;
     }
 
     /** Returns the number of events passed to the child. */
@@ -90,7 +90,7 @@ final class DeliveryAttempt<T> {
 
     /** Returns whether the projection asked the whole partition to wait. */
     boolean pausesPartition() {
-        return DeliveryResult.pausesPartition(refusal);
+        return DeliveryResult.pausesPartition(failure);
     }
 
     void run() throws Exception {
@@ -100,14 +100,14 @@ final class DeliveryAttempt<T> {
         long begun = platform.nanoTime();
         List<Due> tried = new ArrayList<>();
         boolean isSettled = true;
-        while (refusal == null && isSettled && owned.getAsBoolean() && chunks.hasNext()) {
+        while (failure == null && isSettled && owned.getAsBoolean() && chunks.hasNext()) {
             List<Due> chunk = chunks.next();
             tried.addAll(chunk);
             deliver(chunk);
             // MUST stop after a partly delivered chunk: the next would raise the gates above the rest.
             isSettled = chunk.stream().allMatch(plan::isSettled);
         }
-        if (refusal != null) {
+        if (failure != null) {
             // The deadline starts now, so that a slow failure does not use up the other entities' time.
             retryByEntity(tried, Deadline.forSplitRetry(begun, platform.nanoTime()));
         }
@@ -143,8 +143,8 @@ final class DeliveryAttempt<T> {
     /**
      * Groups unsettled events by entity, rotated randomly so that probes that stop early eventually reach every entity.
      */
-    private List<List<Due>> entities(List<Due> some) {
-        List<Due> open = some.stream()
+    private List<List<Due>> entities(List<Due> candidates) {
+        List<Due> open = candidates.stream()
                 .filter(one -> !plan.isSettled(one) && precedesFailure(one))
                 .toList();
         List<List<Due>> entities = new ArrayList<>(BatchPlan.byEntity(open));
@@ -166,7 +166,7 @@ final class DeliveryAttempt<T> {
         deliveredCount += events.size();
         long failureSequence = retryTracker.failureSequence();
         long begun = platform.nanoTime();
-        List<CallResult> groups = batchDelivery.deliver(plan, events, checkpointer);
+        List<CallResult> groups = batchDelivery.deliver(plan, events, checkpointBuilder);
         deliveryNanos += platform.nanoTime() - begun;
         // MUST record successes first: a call concurrent with a failure does not prove that the target was up
         // afterwards.
@@ -180,19 +180,19 @@ final class DeliveryAttempt<T> {
     private void recordFailure(CallResult group) throws Exception {
         DeliveryResult deliveryResult = group.deliveryResult();
         List<Due> events = group.events();
-        Outcome refused = deliveryResult.refusal();
-        if (refused == null) {
+        Outcome callFailure = deliveryResult.failure();
+        if (callFailure == null) {
             return;
         }
-        refusal = pausesPartition() ? refusal : refused;
+        failure = pausesPartition() ? failure : callFailure;
         boolean oneEntity = BatchPlan.isOneEntity(events);
-        if (DeliveryResult.pausesPartition(refused) || (deliveryResult.failedAsWhole() && !oneEntity)) {
+        if (DeliveryResult.pausesPartition(callFailure) || (deliveryResult.failedAsWhole() && !oneEntity)) {
             return;
         }
         int at = deliveryResult.failedAsWhole() ? 0 : deliveryResult.acknowledged();
         Due failed = events.get(at);
         failedByEntity.put(failed.entityNo(), failed);
-        retryTracker.failed(failed.record(), refused, platform.nanoTime());
+        retryTracker.failed(failed.record(), callFailure, platform.nanoTime());
         if (oneEntity && at > 0 && !plan.isSettled(events.get(0))) {
             // Redeliver the events that were rolled back with the failed one.
             deliver(events.subList(0, at));

@@ -7,11 +7,11 @@ import dev.fanout.internal.delivery.BatchDelivery.CallResult;
 import dev.fanout.internal.delivery.BatchPlan;
 import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.delivery.BatchSizer;
-import dev.fanout.internal.delivery.Checkpointer;
+import dev.fanout.internal.delivery.CheckpointBuilder;
+import dev.fanout.internal.delivery.ChildFilterRunner;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.Disposition;
-import dev.fanout.internal.delivery.FilterRunner;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
@@ -47,7 +47,7 @@ final class ParkedRedelivery<T> {
     private final int partition;
     private final Parked parked;
     private final ChildRuntime<T> childRuntime;
-    private final FilterRunner filterRunner;
+    private final ChildFilterRunner childFilterRunner;
     private final BatchDelivery<T> batchDelivery;
     private final BatchSizer batchSizer;
     private final Platform platform;
@@ -63,7 +63,7 @@ final class ParkedRedelivery<T> {
             int partition,
             Parked parked,
             ChildRuntime<T> childRuntime,
-            FilterRunner filterRunner,
+            ChildFilterRunner childFilterRunner,
             BatchDelivery<T> batchDelivery,
             BatchSizer batchSizer,
             Platform platform,
@@ -73,7 +73,7 @@ final class ParkedRedelivery<T> {
         this.partition = partition;
         this.parked = parked;
         this.childRuntime = childRuntime;
-        this.filterRunner = filterRunner;
+        this.childFilterRunner = childFilterRunner;
         this.batchDelivery = batchDelivery;
         this.batchSizer = batchSizer;
         this.platform = platform;
@@ -85,9 +85,9 @@ final class ParkedRedelivery<T> {
      * The result of one page.
      *
      * @param worked whether there was a request, so that more work may remain
-     * @param refusal the projection's failure, if any
+     * @param failedOutcome the projection's failure, if any
      */
-    record PageResult(boolean worked, Optional<Outcome> refusal) {
+    record PageResult(boolean worked, Optional<Outcome> failedOutcome) {
 
         private static final PageResult NONE = new PageResult(false, Optional.empty());
         private static final PageResult DONE = new PageResult(true, Optional.empty());
@@ -116,20 +116,20 @@ final class ParkedRedelivery<T> {
         boolean isDiscarded =
                 request.wish() == Wish.DISCARD && events.get(0).event().version() <= request.upTo();
         PageResult pageResult = isDiscarded ? discard(request, events) : deliver(request, events);
-        batchSizer.took(events.size(), platform.nanoTime() - begun);
+        batchSizer.recordDuration(events.size(), platform.nanoTime() - begun);
         return pageResult;
     }
 
     private PageResult discard(Request request, List<LogRecord> events) {
-        List<LogRecord> meant = events.stream()
+        List<LogRecord> toDiscard = events.stream()
                 .filter(event -> event.event().version() <= request.upTo())
                 .toList();
-        long last = meant.get(meant.size() - 1).event().version();
-        long passed = meant.stream().filter(this::isPassed).count();
-        Counts counts = new Counts(0, 0, 0, 0, -passed, passed, 0);
+        long last = toDiscard.get(toDiscard.size() - 1).event().version();
+        long behindCursor = toDiscard.stream().filter(this::isBehindCursor).count();
+        Counts counts = new Counts(0, 0, 0, 0, -behindCursor, behindCursor, 0);
         write(freeing(new Freed(request.entityNo(), last, false)), counts, Map.of(), List.of());
-        meant.stream()
-                .filter(event -> !isPassed(event))
+        toDiscard.stream()
+                .filter(event -> !isBehindCursor(event))
                 .forEach(event -> cursorState.settleAhead(event.position(), Disposition.DISCARDED));
         return PageResult.DONE;
     }
@@ -140,33 +140,35 @@ final class ParkedRedelivery<T> {
         FilteredPage filteredPage = filter(events);
         BatchPlan plan = new BatchPlan(
                 filteredPage.events(), filteredPage.filtered(), Map.of(entity, gate), record -> false, false);
-        PageCheckpointer checkpointer = new PageCheckpointer(request, events, plan);
-        Outcome refusal = filteredPage.failure();
+        PageCheckpointer checkpointBuilder = new PageCheckpointer(request, events, plan);
+        Outcome failedOutcome = filteredPage.failure();
         if (!plan.due().isEmpty()) {
-            Outcome refused = deliverEvents(plan, plan.due(), checkpointer);
-            refusal = refused == null ? refusal : refused;
+            Outcome rejected = deliverEvents(plan, plan.due(), checkpointBuilder);
+            failedOutcome = rejected == null ? failedOutcome : rejected;
         }
-        checkpointer.finish(refusal);
-        return new PageResult(true, Optional.ofNullable(refusal));
+        checkpointBuilder.finish(failedOutcome);
+        return new PageResult(true, Optional.ofNullable(failedOutcome));
     }
 
     /**
      * Delivers events, and redelivers those that were rolled back with a failed one, so that the failure is attributed
      * to the right event.
      */
-    private @Nullable Outcome deliverEvents(BatchPlan plan, List<Due> events, PageCheckpointer checkpointer)
+    private @Nullable Outcome deliverEvents(BatchPlan plan, List<Due> events, PageCheckpointer checkpointBuilder)
             throws Exception {
-        Outcome refusal = null;
-        for (CallResult group : batchDelivery.deliver(plan, events, checkpointer)) {
-            Outcome refused = group.deliveryResult().refusal();
-            int good = group.deliveryResult().acknowledged();
-            if (refused != null && good > 0 && !plan.isSettled(group.events().get(0))) {
-                Outcome earlier = deliverEvents(plan, group.events().subList(0, good), checkpointer);
-                refused = earlier == null ? refused : earlier;
+        Outcome failedOutcome = null;
+        for (CallResult group : batchDelivery.deliver(plan, events, checkpointBuilder)) {
+            Outcome rejected = group.deliveryResult().failure();
+            int acknowledgedCount = group.deliveryResult().acknowledged();
+            if (rejected != null
+                    && acknowledgedCount > 0
+                    && !plan.isSettled(group.events().get(0))) {
+                Outcome earlier = deliverEvents(plan, group.events().subList(0, acknowledgedCount), checkpointBuilder);
+                rejected = earlier == null ? rejected : earlier;
             }
-            refusal = refusal == null ? refused : refusal;
+            failedOutcome = failedOutcome == null ? rejected : failedOutcome;
         }
-        return refusal;
+        return failedOutcome;
     }
 
     /**
@@ -184,10 +186,10 @@ final class ParkedRedelivery<T> {
 
     private FilteredPage filter(List<LogRecord> events) {
         Map<Long, Disposition> filtered = new HashMap<>();
-        return filterRunner.filter(events, filtered, Set.of()).failures().stream()
+        return childFilterRunner.filter(events, filtered, Set.of()).failures().stream()
                 .findFirst()
                 .map(filterFailure ->
-                        new FilteredPage(events.subList(0, filterFailure.index()), filtered, filterFailure.refusal()))
+                        new FilteredPage(events.subList(0, filterFailure.index()), filtered, filterFailure.outcome()))
                 .orElseGet(() -> new FilteredPage(events, filtered, null));
     }
 
@@ -196,21 +198,21 @@ final class ParkedRedelivery<T> {
     }
 
     private void write(Parking parking, Counts counts, Map<Long, Long> gates, List<LogRecord> acknowledged) {
-        Advance step = cursorState.checkpoint(
+        Advance checkpoint = cursorState.checkpoint(
                 cursorState.cursor().position(), counts, gates, parking, List.of(), Optional.empty());
-        cursorState.write(step);
-        written.accept(step, acknowledged);
+        cursorState.write(checkpoint);
+        written.accept(checkpoint, acknowledged);
     }
 
     /**
      * Returns whether the cursor has passed a record. A record parked ahead of the cursor is not yet counted as parked.
      */
-    private boolean isPassed(LogRecord record) {
+    private boolean isBehindCursor(LogRecord record) {
         return record.position() < cursorState.cursor().position();
     }
 
     /** Builds the checkpoints of one page, which release its settled prefix. */
-    private final class PageCheckpointer implements Checkpointer {
+    private final class PageCheckpointer implements CheckpointBuilder {
         private final Request request;
         private final long entity;
         private final List<LogRecord> events;
@@ -252,7 +254,7 @@ final class ParkedRedelivery<T> {
         private Counts counts(int settled) {
             Counts counts = Counts.NONE;
             for (int i = freed; i < settled; i++) {
-                if (isPassed(events.get(i))) {
+                if (isBehindCursor(events.get(i))) {
                     counts = counts.plus(plan.disposition(i).asCounts()).plus(new Counts(0, 0, 0, 0, -1, 0, 0));
                 }
             }
@@ -260,37 +262,37 @@ final class ParkedRedelivery<T> {
         }
 
         @Override
-        public void written(Advance step) {
+        public void written(Advance checkpoint) {
             List<LogRecord> acknowledged = plan.acknowledged();
             int settled = plan.settledFromStart();
             for (int i = freed; i < settled; i++) {
-                if (!isPassed(events.get(i))) {
+                if (!isBehindCursor(events.get(i))) {
                     cursorState.settleAhead(events.get(i).position(), plan.disposition(i));
                 }
             }
             freed = settled;
             plan.markCheckpointed();
-            cursorState.written(step);
-            written.accept(step, acknowledged);
+            cursorState.written(checkpoint);
+            written.accept(checkpoint, acknowledged);
         }
 
-        private Blocked blocked(LogRecord refused, Outcome why) {
-            return new Blocked(entity, refused.event().version(), DeliveryResult.describe(why), 1, request.asks());
+        private Blocked blocked(LogRecord rejected, Outcome cause) {
+            return new Blocked(entity, rejected.event().version(), DeliveryResult.describe(cause), 1, request.asks());
         }
 
         /**
          * Writes the page's last checkpoint. A failure completes the request, unless it only asks the partition to
          * wait.
          */
-        void finish(@Nullable Outcome refusal) {
+        void finish(@Nullable Outcome failedOutcome) {
             int settled = plan.settledFromStart();
-            List<Blocked> blocked = refusal == null || DeliveryResult.pausesPartition(refusal)
+            List<Blocked> blocked = failedOutcome == null || DeliveryResult.pausesPartition(failedOutcome)
                     ? List.of()
-                    : List.of(blocked(events.get(settled), refusal));
+                    : List.of(blocked(events.get(settled), failedOutcome));
             if (settled > freed || !blocked.isEmpty()) {
-                Advance step = step(blocked);
-                cursorState.writeOnly(step);
-                written(step);
+                Advance checkpoint = step(blocked);
+                cursorState.writeWithoutCaching(checkpoint);
+                written(checkpoint);
             }
         }
     }

@@ -21,11 +21,11 @@ public interface BatchDelivery<T> {
      * Delivers events, and settles the acknowledged ones in the plan.
      *
      * @param events the events, in log order
-     * @param checkpointer builds the checkpoint, for a delivery that writes it itself
+     * @param checkpointBuilder builds the checkpoint, for a delivery that writes it itself
      * @return the events of each call, with its result
      * @throws Exception if a checkpoint could not be written; no part of it is then stored
      */
-    List<CallResult> deliver(BatchPlan plan, List<Due> events, Checkpointer checkpointer) throws Exception;
+    List<CallResult> deliver(BatchPlan plan, List<Due> events, CheckpointBuilder checkpointBuilder) throws Exception;
 
     /**
      * Does a bounded amount of background work between the cursor's steps.
@@ -40,7 +40,7 @@ public interface BatchDelivery<T> {
     /** Creates, for each partition, a delivery that needs access to the cursor's state. */
     interface Factory {
 
-        <T> BatchDelivery<T> make(
+        <T> BatchDelivery<T> create(
                 ChildFilter childFilter,
                 ProjectionInvoker projectionInvoker,
                 CursorState<T> cursorState,
@@ -56,7 +56,7 @@ public interface BatchDelivery<T> {
      * them.
      */
     static <T> BatchDelivery<T> forward() {
-        return (plan, events, checkpointer) -> {
+        return (plan, events, checkpointBuilder) -> {
             DeliveryResult deliveryResult = new DeliveryResult(
                     events.stream().map(event -> Outcome.applied()).toList(), false);
             plan.settle(events, deliveryResult.outcomes());

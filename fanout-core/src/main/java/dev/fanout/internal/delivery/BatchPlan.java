@@ -125,9 +125,9 @@ public final class BatchPlan {
         Map<Long, Integer> newer = new HashMap<>();
         for (int n = due.size() - 1; n >= 0; n--) {
             Due one = due.get(n);
-            Integer by = newer.putIfAbsent(one.entityNo(), one.index());
-            if (by != null) {
-                superseded.computeIfAbsent(by, b -> new ArrayList<>()).add(one.index());
+            Integer supersededBy = newer.putIfAbsent(one.entityNo(), one.index());
+            if (supersededBy != null) {
+                superseded.computeIfAbsent(supersededBy, b -> new ArrayList<>()).add(one.index());
                 due.remove(n);
             }
         }
@@ -153,15 +153,15 @@ public final class BatchPlan {
     }
 
     /** Groups records by entity, in the order of each entity's first event. */
-    public static Collection<List<Due>> byEntity(Collection<Due> some) {
+    public static Collection<List<Due>> byEntity(Collection<Due> events) {
         Map<Long, List<Due>> entities = new LinkedHashMap<>();
-        some.forEach(one ->
+        events.forEach(one ->
                 entities.computeIfAbsent(one.entityNo(), e -> new ArrayList<>()).add(one));
         return entities.values();
     }
 
-    public static boolean isOneEntity(List<Due> some) {
-        return some.stream().allMatch(one -> one.entityNo() == some.get(0).entityNo());
+    public static boolean isOneEntity(List<Due> events) {
+        return events.stream().allMatch(one -> one.entityNo() == events.get(0).entityNo());
     }
 
     /** Settles delivered events with their outcomes, up to the first that is not acknowledged. */
@@ -252,13 +252,13 @@ public final class BatchPlan {
 
     /** Returns the parked records that are not yet checkpointed. */
     public List<Aside> newlyParked() {
-        List<Aside> aside = new ArrayList<>();
+        List<Aside> parkedRecords = new ArrayList<>();
         for (int i = 0; i < dispositions.length; i++) {
             if (dispositions[i] == Disposition.PARKED && written[i] != Disposition.PARKED) {
-                aside.add(Aside.of(records.get(i)));
+                parkedRecords.add(Aside.of(records.get(i)));
             }
         }
-        return aside;
+        return parkedRecords;
     }
 
     /** Returns the acknowledged records that are not yet checkpointed. */
@@ -279,9 +279,9 @@ public final class BatchPlan {
      * records then take their positions.
      */
     public Optional<LogRecord> last() {
-        int passed = settledFromStart();
+        int settledPrefix = settledFromStart();
         for (int i = dispositions.length - 1; i >= 0; i--) {
-            if (i < passed || dispositions[i] != written[i]) {
+            if (i < settledPrefix || dispositions[i] != written[i]) {
                 return Optional.of(records.get(i));
             }
         }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BatchPlanner {
 
-    private final FilterRunner filterRunner;
+    private final ChildFilterRunner childFilterRunner;
     private final CursorState<?> cursorState;
     private final RetryTracker retryTracker;
     private final Platform platform;
@@ -30,34 +30,34 @@ public final class BatchPlanner {
 
     private final BatchPlan plan;
     private final boolean fullyFiltered;
-    private @Nullable Outcome refusal;
+    private @Nullable Outcome lastFailure;
 
     /**
      * Plans the selected records.
      *
-     * @param slab how many leading records form the batch
+     * @param batchSize how many leading records form the batch
      * @param latestOnly whether to skip an event that a newer one in the batch supersedes
      * @param begun the start of the step, in monotonic nanoseconds
      */
     public BatchPlanner(
             List<LogRecord> records,
-            int slab,
-            FilterRunner filterRunner,
+            int batchSize,
+            ChildFilterRunner childFilterRunner,
             CursorState<?> cursorState,
             RetryTracker retryTracker,
             boolean latestOnly,
             Platform platform,
             long begun) {
-        this.filterRunner = filterRunner;
+        this.childFilterRunner = childFilterRunner;
         this.cursorState = cursorState;
         this.retryTracker = retryTracker;
         this.platform = platform;
         this.settled = new HashMap<>(cursorState.ahead());
         retryTracker.inBackoff(begun).forEach(entity -> deferredFrom.put(entity, 0L));
-        FilterRunner.FilterResult filtered = filter(records);
+        ChildFilterRunner.FilterResult filtered = filter(records);
         List<LogRecord> seen = filtered.examined();
         this.fullyFiltered = seen.size() == records.size();
-        this.plan = new BatchPlan(seen, slab, settled, gatesOf(seen), this::isDeferred, latestOnly);
+        this.plan = new BatchPlan(seen, batchSize, settled, gatesOf(seen), this::isDeferred, latestOnly);
         recordFilterFailures(filtered);
     }
 
@@ -66,8 +66,8 @@ public final class BatchPlanner {
     }
 
     /** Returns the filter's last failure, or null. */
-    public @Nullable Outcome refusal() {
-        return refusal;
+    public @Nullable Outcome lastFailure() {
+        return lastFailure;
     }
 
     /** Returns the records settled ahead of the cursor before this step, by position. */
@@ -90,15 +90,15 @@ public final class BatchPlanner {
      * @return whether the filter saw all of them, as in {@link #isFullyFiltered}
      */
     public boolean add(List<LogRecord> arrivals) {
-        FilterRunner.FilterResult filtered = filter(arrivals);
+        ChildFilterRunner.FilterResult filtered = filter(arrivals);
         List<LogRecord> seen = filtered.examined();
         plan.add(seen, settled, gatesOf(seen), this::isDeferred);
         recordFilterFailures(filtered);
         return seen.size() == arrivals.size();
     }
 
-    private FilterRunner.FilterResult filter(List<LogRecord> records) {
-        if (filterRunner.defersParked()) {
+    private ChildFilterRunner.FilterResult filter(List<LogRecord> records) {
+        if (childFilterRunner.defersParked()) {
             // The filter MUST NOT see parked events: they may be what makes it hang, and a record with a parked row
             // ahead of the cursor has to be counted as parked.
             gatesOf(records).forEach((entity, gate) -> {
@@ -107,7 +107,7 @@ public final class BatchPlanner {
                 }
             });
         }
-        FilterRunner.FilterResult filtered = filterRunner.filter(records, settled, deferredFrom.keySet());
+        ChildFilterRunner.FilterResult filtered = childFilterRunner.filter(records, settled, deferredFrom.keySet());
         filtered.failures()
                 .forEach(one ->
                         deferredFrom.put(one.record().entityNo(), one.record().position()));
@@ -120,7 +120,7 @@ public final class BatchPlanner {
     }
 
     /** Treats a filter failure as a failure of the event, once no earlier event of its entity is pending. */
-    private void recordFilterFailures(FilterRunner.FilterResult filtered) {
+    private void recordFilterFailures(ChildFilterRunner.FilterResult filtered) {
         if (filtered.failures().isEmpty()) {
             return;
         }
@@ -128,13 +128,13 @@ public final class BatchPlanner {
         Map<Long, Gate> gates = gatesOf(filtered.examined());
         Set<Long> withEarlier =
                 plan.unsettled().stream().map(BatchPlan.Due::entityNo).collect(Collectors.toSet());
-        for (FilterRunner.FilterFailure one : filtered.failures()) {
+        for (ChildFilterRunner.FilterFailure one : filtered.failures()) {
             long entity = one.record().entityNo();
             // A parked entity is known to fail, so it says nothing about the child's health.
             if (!withEarlier.contains(entity)
                     && !gates.getOrDefault(entity, Gate.OPEN).parked()) {
-                retryTracker.failed(one.record(), one.refusal(), platform.nanoTime());
-                refusal = one.refusal();
+                retryTracker.failed(one.record(), one.outcome(), platform.nanoTime());
+                lastFailure = one.outcome();
             }
         }
     }

@@ -32,30 +32,31 @@ public final class BatchSizer {
     /** Creates a sizer whose first batch has at most {@code first} records. */
     public BatchSizer(MemoryBudget memoryBudget, int first) {
         this.memoryBudget = memoryBudget;
-        this.records = Math.min(first, memoryBudget.slabRecords());
-        this.bytes = memoryBudget.slabBytes();
+        this.records = Math.min(first, memoryBudget.maxBatchRecords());
+        this.bytes = memoryBudget.maxBatchBytes();
     }
 
     public int records() {
-        return Math.min(records, memoryBudget.slabRecords());
+        return Math.min(records, memoryBudget.maxBatchRecords());
     }
 
     public int bytes() {
-        return Math.min(bytes, memoryBudget.slabBytes());
+        return Math.min(bytes, memoryBudget.maxBatchBytes());
     }
 
     /** Records the duration of a step with {@code count} records. */
-    public void took(int count, long nanos) {
-        int mostRecords = memoryBudget.slabRecords();
-        bytes = (int) Math.min(2L * bytes, memoryBudget.slabBytes());
+    public void recordDuration(int count, long nanos) {
+        int mostRecords = memoryBudget.maxBatchRecords();
+        bytes = (int) Math.min(2L * bytes, memoryBudget.maxBatchBytes());
         estimateFixedCost(count, nanos);
-        long own = nanos - fixed;
-        if (own > TARGET_NANOS) {
-            int fewest = own > SINGLE_RECORD_NANOS ? 1 : 2;
-            long affordable = Math.min(mostRecords, Math.max(fewest, count * TARGET_NANOS / own));
+        long variableNanos = nanos - fixed;
+        if (variableNanos > TARGET_NANOS) {
+            int fewest = variableNanos > SINGLE_RECORD_NANOS ? 1 : 2;
+            long affordable = Math.min(mostRecords, Math.max(fewest, count * TARGET_NANOS / variableNanos));
             records = (int) Math.min(Math.max(records, fewest), affordable);
         } else if (count >= records) {
-            records = (int) Math.min(mostRecords, Math.min(2L * records, count * TARGET_NANOS / Math.max(own, 1)));
+            records = (int)
+                    Math.min(mostRecords, Math.min(2L * records, count * TARGET_NANOS / Math.max(variableNanos, 1)));
         }
     }
 

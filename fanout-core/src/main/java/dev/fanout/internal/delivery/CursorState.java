@@ -45,12 +45,12 @@ public final class CursorState<T> {
     private @Nullable PendingCheckpoint pending;
     private volatile long position;
 
-    public CursorState(Lease lease, Attachment attachment, int partition, Cursors<T> cursors, int slab) {
+    public CursorState(Lease lease, Attachment attachment, int partition, Cursors<T> cursors, int batchSize) {
         this.lease = lease;
         this.attachment = attachment;
         this.partition = partition;
         this.cursors = cursors;
-        this.gates = new GateCache(slab, () -> cursors.gateBound(attachment));
+        this.gates = new GateCache(batchSize, () -> cursors.gateBound(attachment));
     }
 
     /** Returns the cursor, loading it if necessary. */
@@ -139,14 +139,23 @@ public final class CursorState<T> {
             List<Forward> forwarded,
             Optional<LogRecord> last) {
         Cursor from = cursor();
-        Map<Long, Long> passed = new HashMap<>();
+        Map<Long, Long> replacedGates = new HashMap<>();
         gates.known(newer.keySet()).forEach((entity, gate) -> {
             if (gate.version() > 0) {
-                passed.put(entity, gate.version());
+                replacedGates.put(entity, gate.version());
             }
         });
         return new Advance(
-                lease, attachment, partition, from, from.next(to, counts), newer, passed, parking, forwarded, last);
+                lease,
+                attachment,
+                partition,
+                from,
+                from.next(to, counts),
+                newer,
+                replacedGates,
+                parking,
+                forwarded,
+                last);
     }
 
     /** Returns a counter that {@link #invalidate} increments, so that dependent caches can invalidate themselves. */
@@ -160,20 +169,20 @@ public final class CursorState<T> {
     }
 
     /** Writes a checkpoint and updates the cached state. */
-    public void write(Advance step) {
-        writeOnly(step);
-        written(step);
+    public void write(Advance checkpoint) {
+        writeWithoutCaching(checkpoint);
+        written(checkpoint);
     }
 
     /**
      * Writes a checkpoint without updating the cached state. If it is fenced because the attachment has ended, records
      * the delivered versions for the succeeding attachment.
      */
-    public void writeOnly(Advance step) {
+    public void writeWithoutCaching(Advance checkpoint) {
         try {
-            cursors.advance(step);
+            cursors.advance(checkpoint);
         } catch (FencedException stale) {
-            recordDelivered(step.gates(), stale);
+            recordDelivered(checkpoint.gates(), stale);
             throw stale;
         }
     }
@@ -190,25 +199,26 @@ public final class CursorState<T> {
     }
 
     /** Updates the cached state with a committed checkpoint. */
-    public void written(Advance step) {
-        at = step.to();
-        position = step.to().position();
+    public void written(Advance checkpoint) {
+        at = checkpoint.to();
+        position = checkpoint.to().position();
         ahead.keySet().removeIf(settled -> settled < position);
-        gates.applied(step.gates());
-        gates.evict(step.parking().blocked().stream().map(Blocked::entityNo).toList());
-        gates.evict(step.parking().parked().stream().map(Aside::entityNo).toList());
-        gates.evict(step.parking().freed().stream().map(Freed::entityNo).toList());
+        gates.applied(checkpoint.gates());
+        gates.evict(
+                checkpoint.parking().blocked().stream().map(Blocked::entityNo).toList());
+        gates.evict(checkpoint.parking().parked().stream().map(Aside::entityNo).toList());
+        gates.evict(checkpoint.parking().freed().stream().map(Freed::entityNo).toList());
     }
 
     /**
      * Merges a checkpoint into the pending one, and updates the cached state as if it were written. The caller MUST
      * write the pending checkpoint before any other, and before it reloads the state.
      */
-    public PendingCheckpoint defer(Advance step, List<LogRecord> acknowledged) {
-        PendingCheckpoint merged = pending == null ? new PendingCheckpoint(step) : pending;
+    public PendingCheckpoint defer(Advance checkpoint, List<LogRecord> acknowledged) {
+        PendingCheckpoint merged = pending == null ? new PendingCheckpoint(checkpoint) : pending;
         pending = merged;
-        merged.add(step, acknowledged);
-        written(step);
+        merged.add(checkpoint, acknowledged);
+        written(checkpoint);
         at = merged.to();
         return merged;
     }
@@ -230,13 +240,13 @@ public final class CursorState<T> {
     }
 
     /** Reloads the cursor and drops the cached gates. Returns whether the stored cursor equals the cached one. */
-    public boolean isAsStored() {
-        Cursor remembered = at;
+    public boolean reloadAndCompare() {
+        Cursor cached = at;
         Cursor stored = cursors.cursor(attachment, partition);
         reload();
         at = stored;
         position = stored.position();
-        return remembered == null || remembered.equals(stored);
+        return cached == null || cached.equals(stored);
     }
 
     private void reload() {

@@ -50,18 +50,18 @@ public record DeliveryResult(List<Outcome> outcomes, boolean failedAsWhole) {
 
     /** Returns the number of acknowledged events. */
     public int acknowledged() {
-        return refusal() == null ? outcomes.size() : outcomes.size() - 1;
+        return failure() == null ? outcomes.size() : outcomes.size() - 1;
     }
 
     /** Returns the outcome of the first unacknowledged event, or null. */
-    public @Nullable Outcome refusal() {
+    public @Nullable Outcome failure() {
         Outcome last = outcomes.isEmpty() ? null : outcomes.get(outcomes.size() - 1);
         return last == null || last.acknowledged() ? null : last;
     }
 
     /** Returns whether an outcome pauses the whole partition, without counting an attempt against the event. */
-    public static boolean pausesPartition(@Nullable Outcome refusal) {
-        return refusal instanceof Outcome.Retry || refusal instanceof Outcome.Unknown;
+    public static boolean pausesPartition(@Nullable Outcome failedOutcome) {
+        return failedOutcome instanceof Outcome.Retry || failedOutcome instanceof Outcome.Unknown;
     }
 
     /** Returns the pause that a projection requested, but at least 10 ms. */
@@ -70,18 +70,20 @@ public record DeliveryResult(List<Outcome> outcomes, boolean failedAsWhole) {
     }
 
     /** Describes a failure for operators. */
-    public static String describe(Outcome refusal) {
-        if (refusal instanceof Outcome.Park park) {
+    public static String describe(Outcome failedOutcome) {
+        if (failedOutcome instanceof Outcome.Park park) {
             return park.why();
         }
-        if (refusal instanceof Outcome.Unknown unknown) {
+        if (failedOutcome instanceof Outcome.Unknown unknown) {
             return "unknown to this release: " + unknown.why();
         }
-        return refusal instanceof Outcome.Failed failed ? Throwables.text(failed.cause()) : refusal.toString();
+        return failedOutcome instanceof Outcome.Failed failed
+                ? Throwables.text(failed.cause())
+                : failedOutcome.toString();
     }
 
-    private static List<Outcome> with(List<Outcome> some, Outcome last) {
-        List<Outcome> all = new ArrayList<>(some);
+    private static List<Outcome> with(List<Outcome> prefix, Outcome last) {
+        List<Outcome> all = new ArrayList<>(prefix);
         all.add(last);
         return List.copyOf(all);
     }

@@ -37,7 +37,7 @@ public record ExternalDelivery<T>(
         implements BatchDelivery<T> {
 
     @Override
-    public List<CallResult> deliver(BatchPlan plan, List<Due> events, Checkpointer checkpointer) {
+    public List<CallResult> deliver(BatchPlan plan, List<Due> events, CheckpointBuilder checkpointBuilder) {
         List<CallResult> results = concurrency == 1 ? deliverBatch(events) : byEntity(events);
         results.forEach(
                 group -> plan.settle(group.events(), group.deliveryResult().outcomes()));
@@ -58,7 +58,7 @@ public record ExternalDelivery<T>(
         for (int i = 0; i < events.size() && owned.getAsBoolean(); i++) {
             CallResult one = call(events.subList(i, i + 1));
             results.add(one);
-            if (one.deliveryResult().refusal() != null || time.isExpired(platform.nanoTime())) {
+            if (one.deliveryResult().failure() != null || time.isExpired(platform.nanoTime())) {
                 break;
             }
         }
@@ -87,9 +87,9 @@ public record ExternalDelivery<T>(
      * long.
      */
     private static boolean stopsOthers(CallResult group) {
-        Outcome refusal = group.deliveryResult().refusal();
-        return DeliveryResult.pausesPartition(refusal)
-                || (refusal instanceof Outcome.Failed failed && failed.cause() instanceof HandlerTimeoutException);
+        Outcome failure = group.deliveryResult().failure();
+        return DeliveryResult.pausesPartition(failure)
+                || (failure instanceof Outcome.Failed failed && failed.cause() instanceof HandlerTimeoutException);
     }
 
     private CallResult call(List<Due> events) {

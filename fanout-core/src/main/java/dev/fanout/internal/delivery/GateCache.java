@@ -54,13 +54,13 @@ final class GateCache {
     /**
      * Creates an empty cache that fits two batches.
      *
-     * @param slab the maximum number of entities in a batch. They MUST all fit, because building a checkpoint reads no
+     * @param batchSize the maximum number of entities in a batch. They MUST all fit, because building a checkpoint reads no
      *     gates
      * @param readBound reads {@link dev.fanout.spi.Cursors#gateBound}
      */
-    GateCache(int slab, LongSupplier readBound) {
+    GateCache(int batchSize, LongSupplier readBound) {
         this.readBound = readBound;
-        this.capacity = (int) Math.max(MIN_CAPACITY, Math.min(2L * slab, Integer.MAX_VALUE));
+        this.capacity = (int) Math.max(MIN_CAPACITY, Math.min(2L * batchSize, Integer.MAX_VALUE));
     }
 
     /** Returns the cached gates of the given entities. */

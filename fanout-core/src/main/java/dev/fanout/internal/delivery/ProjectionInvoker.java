@@ -58,7 +58,7 @@ public final class ProjectionInvoker {
             callWatchdog.begin();
             try {
                 DeliveryResult deliveryResult = DeliveryResult.of(events, projection.apply(delivered(events)));
-                return callWatchdog.end() && deliveryResult.refusal() != null
+                return callWatchdog.end() && deliveryResult.failure() != null
                         ? deliveryResult.withCause(callWatchdog.timeoutException(null))
                         : deliveryResult;
             } catch (Throwable failure) {

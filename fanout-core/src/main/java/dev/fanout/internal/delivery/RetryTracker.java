@@ -7,7 +7,7 @@ import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.FailureVerdict;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.OutageSigns;
+import dev.fanout.internal.runtime.OutageExceptionClassifier;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.LogRecord;
 import java.time.Duration;
@@ -42,12 +42,12 @@ public final class RetryTracker {
         private int countedFailures = 1;
         private long lastFailedAt;
         private long retryAt;
-        private Outcome refusal;
+        private Outcome failure;
 
-        RetryState(long now, long firstFailure, Outcome refusal) {
+        RetryState(long now, long firstFailure, Outcome failure) {
             this.firstFailedAt = now;
             this.firstFailure = firstFailure;
-            this.refusal = refusal;
+            this.failure = failure;
         }
     }
 
@@ -56,13 +56,13 @@ public final class RetryTracker {
      *
      * @param record the event that failed
      * @param attempts the number of attempts
-     * @param refusal the last outcome
+     * @param failure the last outcome
      */
-    public record Poison(LogRecord record, int attempts, Outcome refusal) {
+    public record Poison(LogRecord record, int attempts, Outcome failure) {
 
         public Blocked blocked() {
             return new Blocked(
-                    record.entityNo(), record.event().version(), DeliveryResult.describe(refusal), attempts, 0);
+                    record.entityNo(), record.event().version(), DeliveryResult.describe(failure), attempts, 0);
         }
     }
 
@@ -99,15 +99,15 @@ public final class RetryTracker {
     }
 
     /** Records a failure, and returns the number of attempts so far. */
-    public int failed(LogRecord record, Outcome refusal, long now) {
+    public int failed(LogRecord record, Outcome failure, long now) {
         // For a latest-only child, the failing event may change between attempts.
         RetryState state = failing.computeIfAbsent(
-                record.entityNo(), first -> new RetryState(now, childHealth.nextFailureSequence(), refusal));
+                record.entityNo(), first -> new RetryState(now, childHealth.nextFailureSequence(), failure));
         state.position = record.position();
         state.attempts++;
         childHealth.failed(record.entityNo(), now);
         state.countedFailures += childHealth.classify(state.firstFailure) == FailureVerdict.COUNTED ? 1 : 0;
-        state.refusal = refusal;
+        state.failure = failure;
         state.lastFailedAt = now;
         state.retryAt = now + backoff.delay(state.attempts).toNanos();
         return state.attempts;
@@ -146,7 +146,7 @@ public final class RetryTracker {
                 return false;
             }
             Optional<LogRecord> record = plan.recordAt(state.position);
-            record.ifPresent(failed -> poison.add(new Poison(failed, state.attempts, state.refusal)));
+            record.ifPresent(failed -> poison.add(new Poison(failed, state.attempts, state.failure)));
             return record.isPresent();
         });
         poison.forEach(parked -> childHealth.dropped(parked.record().entityNo()));
@@ -161,7 +161,7 @@ public final class RetryTracker {
     public boolean rulesOutOutage(long now) {
         return childHealth.isSingleFailure()
                 || (childHealth.isConfinedFor(settings.undecidedFor().toNanos(), now)
-                        && failing.values().stream().noneMatch(state -> OutageSigns.in(state.refusal)));
+                        && failing.values().stream().noneMatch(state -> OutageExceptionClassifier.in(state.failure)));
     }
 
     /** Removes an entity if it should be parked, and returns whether it did. */
@@ -171,7 +171,7 @@ public final class RetryTracker {
     }
 
     private boolean isPoison(RetryState state, long now, boolean noOtherTraffic, boolean lookaheadFull) {
-        if (FailureVerdict.isPermanent(state.refusal)) {
+        if (FailureVerdict.isPermanent(state.failure)) {
             return true;
         }
         boolean othersSucceeded = childHealth.hasSucceededSince(state.firstFailure);

@@ -49,16 +49,17 @@ public final class TransactionalDelivery<T> implements BatchDelivery<T> {
     }
 
     @Override
-    public List<CallResult> deliver(BatchPlan plan, List<Due> events, Checkpointer checkpointer) throws Exception {
+    public List<CallResult> deliver(BatchPlan plan, List<Due> events, CheckpointBuilder checkpointBuilder)
+            throws Exception {
         long begun = platform.nanoTime();
-        Attempt attempt = new Attempt(plan, events, checkpointer);
+        Attempt attempt = new Attempt(plan, events, checkpointBuilder);
         RuntimeException lateFailure = attempt.run();
         if (lateFailure != null) {
-            verifyCheckpointWritable(checkpointer, lateFailure);
+            verifyCheckpointWritable(checkpointBuilder, lateFailure);
         }
         boolean isUnattributed = lateFailure != null || attempt.failedAsWhole();
         if (isUnattributed && BatchPlan.isOneEntity(events) && events.size() > 1) {
-            return deliverSingly(plan, events, checkpointer, Deadline.forSplitRetry(begun, platform.nanoTime()));
+            return deliverSingly(plan, events, checkpointBuilder, Deadline.forSplitRetry(begun, platform.nanoTime()));
         }
         return lateFailure == null
                 ? attempt.results
@@ -66,11 +67,11 @@ public final class TransactionalDelivery<T> implements BatchDelivery<T> {
     }
 
     /** Delivers events singly, to find the one that fails. */
-    private List<CallResult> deliverSingly(BatchPlan plan, List<Due> events, Checkpointer checkpointer, Deadline time)
-            throws Exception {
+    private List<CallResult> deliverSingly(
+            BatchPlan plan, List<Due> events, CheckpointBuilder checkpointBuilder, Deadline time) throws Exception {
         List<CallResult> results = new ArrayList<>();
         for (Due event : events) {
-            results.addAll(deliver(plan, List.of(event), checkpointer));
+            results.addAll(deliver(plan, List.of(event), checkpointBuilder));
             if (!plan.isSettled(event) || time.isExpired(platform.nanoTime())) {
                 break;
             }
@@ -79,11 +80,11 @@ public final class TransactionalDelivery<T> implements BatchDelivery<T> {
     }
 
     /** Writes a checkpoint without the events. Throws if that fails too, since the events are then not the cause. */
-    private void verifyCheckpointWritable(Checkpointer checkpointer, RuntimeException lateFailure) {
+    private void verifyCheckpointWritable(CheckpointBuilder checkpointBuilder, RuntimeException lateFailure) {
         try {
-            Advance without = checkpointer.next();
-            cursors.advance(without);
-            checkpointer.written(without);
+            Advance emptyCheckpoint = checkpointBuilder.next();
+            cursors.advance(emptyCheckpoint);
+            checkpointBuilder.written(emptyCheckpoint);
         } catch (StoreUnavailableException | FencedException | ForgottenException known) {
             throw known;
         } catch (RuntimeException checkpointFailure) {
@@ -96,27 +97,27 @@ public final class TransactionalDelivery<T> implements BatchDelivery<T> {
     private final class Attempt {
         private final BatchPlan plan;
         private final List<Due> events;
-        private final Checkpointer checkpointer;
+        private final CheckpointBuilder checkpointBuilder;
         private final List<CallResult> results = new ArrayList<>();
-        private @Nullable Advance step;
+        private @Nullable Advance checkpoint;
         private boolean committed;
 
-        Attempt(BatchPlan plan, List<Due> events, Checkpointer checkpointer) {
+        Attempt(BatchPlan plan, List<Due> events, CheckpointBuilder checkpointBuilder) {
             this.plan = plan;
             this.events = events;
-            this.checkpointer = checkpointer;
+            this.checkpointBuilder = checkpointBuilder;
         }
 
         /** Runs the transaction. Returns the failure that occurred after the projection returned, or null. */
         @Nullable
         RuntimeException run() throws Exception {
-            checkpointer.prepare();
+            checkpointBuilder.prepare();
             try {
                 committed = cursors.advance(child, this::apply);
             } catch (StoreUnavailableException | FencedException | ForgottenException known) {
                 throw known;
             } catch (RuntimeException failure) {
-                if (step == null) {
+                if (checkpoint == null) {
                     throw failure;
                 }
                 return failure;
@@ -125,8 +126,8 @@ public final class TransactionalDelivery<T> implements BatchDelivery<T> {
                     plan.unsettle(events);
                 }
             }
-            if (committed && step != null) {
-                checkpointer.written(step);
+            if (committed && checkpoint != null) {
+                checkpointBuilder.written(checkpoint);
             }
             return null;
         }
@@ -141,10 +142,10 @@ public final class TransactionalDelivery<T> implements BatchDelivery<T> {
                     BatchDelivery.eventsOf(events), some -> projection.apply(some, tx), () -> cursors.patience(tx));
             plan.settle(events, deliveryResult.outcomes());
             results.add(new CallResult(events, deliveryResult));
-            if (deliveryResult.refusal() == null) {
-                step = checkpointer.next();
+            if (deliveryResult.failure() == null) {
+                checkpoint = checkpointBuilder.next();
             }
-            return step;
+            return checkpoint;
         }
     }
 }

@@ -8,16 +8,16 @@ import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.append.Routes;
+import dev.fanout.internal.append.AppendRoutingTable;
 import dev.fanout.internal.cluster.NodeCapabilities;
-import dev.fanout.internal.consumer.Consumers;
-import dev.fanout.internal.lag.ConsumerOutagePublisher;
+import dev.fanout.internal.consumer.ConsumerManager;
 import dev.fanout.internal.lag.LagMonitor;
+import dev.fanout.internal.lag.StoredConsumerOutages;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.internal.topology.ChildRegistry;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Engine<T> {
 
-    private static final SafeLogger LOG = SafeLogger.of(Engine.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(Engine.class);
 
     /** How long the constructor waits for the store to open, including schema migration. */
     private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(30);
@@ -66,7 +66,7 @@ public final class Engine<T> {
     private final NotificationRouter notificationRouter;
     private final LayoutCache<T> layoutCache;
     private final LagMonitor lagMonitor;
-    private final Consumers consumers;
+    private final ConsumerManager consumerManager;
     private final WorkerRunner opening;
 
     private volatile @Nullable StartRefusedException refusal;
@@ -92,7 +92,7 @@ public final class Engine<T> {
         this.notificationRouter = new NotificationRouter(store);
         this.declaration = DeclarationMapper.declaration(engineConfig, platform);
         FanoutListener listener = engineConfig.listener();
-        ConsumerOutagePublisher consumerOutagePublisher = new ConsumerOutagePublisher(store);
+        StoredConsumerOutages storedConsumerOutages = new StoredConsumerOutages(store);
         this.lagMonitor = new LagMonitor(
                 store.distances(),
                 this::layout,
@@ -103,20 +103,20 @@ public final class Engine<T> {
                 platform,
                 listener,
                 engineConfig.warnings(),
-                consumerOutagePublisher);
+                storedConsumerOutages);
         Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
         this.databaseOutageTracker = new DatabaseOutageTracker(platform, backoff, listener);
         this.opening = new WorkerRunner(platform, new OpenWorker(), databaseOutageTracker);
-        this.consumers = new Consumers(
+        this.consumerManager = new ConsumerManager(
                 store,
                 engineConfig.settings(),
                 listener,
                 engineConfig.lagLimits().late(),
                 engineConfig.warnings(),
                 childRegistry::declaresQueue,
-                consumerOutagePublisher,
+                storedConsumerOutages,
                 databaseOutageTracker);
-        notificationRouter.waiterRegistry().onApplied(consumers::enqueued);
+        notificationRouter.waiterRegistry().onApplied(consumerManager::enqueued);
         openOrKeepTrying();
     }
 
@@ -162,7 +162,7 @@ public final class Engine<T> {
 
     private void open() {
         layoutCache.opened(store.open(declaration));
-        consumers.opened();
+        consumerManager.opened();
     }
 
     /** Opens the store in the background, then starts the node if a start was requested meanwhile. */
@@ -345,9 +345,9 @@ public final class Engine<T> {
         Future<Void> opener = opening.stop();
         // MUST NOT await the consumers first: the node would take new work meanwhile, and have no time left to release
         // its leases.
-        consumers.end();
+        consumerManager.end();
         boolean inTime = node == null || node.stop(deadline, store.wakes()::stop);
-        inTime &= consumers.stop(deadline);
+        inTime &= consumerManager.stop(deadline);
         long left = Math.max(deadline - platform.nanoTime(), SHUTDOWN_GRACE.toNanos());
         inTime &= platform.shutdown(inTime ? Duration.ofNanos(left) : Duration.ZERO);
         inTime &= opener.isDone();
@@ -364,12 +364,12 @@ public final class Engine<T> {
      *
      * @throws dev.fanout.FanoutException if the routes cannot be determined yet
      */
-    public Routes routes(T tx, List<Append> batch) {
+    public AppendRoutingTable routingTable(T tx, List<Append> batch) {
         StartRefusedException refused = refusal;
         if (refused != null && !layoutCache.isOpen()) {
             throw refused;
         }
-        return layoutCache.routes(tx, running, batch);
+        return layoutCache.routingTable(tx, running, batch);
     }
 
     /** Returns the layout, or empty before the store is open. */
@@ -391,7 +391,7 @@ public final class Engine<T> {
      */
     public void invalidateCaches() {
         layoutCache.invalidate();
-        consumers.invalidateCaches();
+        consumerManager.invalidateCaches();
         LocalNode<T> node = running;
         if (node != null) {
             node.invalidateCaches();
@@ -464,7 +464,7 @@ public final class Engine<T> {
         if (committed) {
             node.appended(WakeSource.LOCAL);
         } else {
-            node.hinted();
+            node.expectCommit();
         }
     }
 
@@ -483,8 +483,8 @@ public final class Engine<T> {
         return running != null;
     }
 
-    public Consumers consumers() {
-        return consumers;
+    public ConsumerManager consumerManager() {
+        return consumerManager;
     }
 
     public NotificationRouter notificationRouter() {

@@ -11,10 +11,10 @@ import dev.fanout.Payload;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
-import dev.fanout.internal.append.AppendInterceptorChain;
+import dev.fanout.internal.append.InterceptorChain;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.log.MemoryBudget;
-import dev.fanout.internal.runtime.GuardedListener;
+import dev.fanout.internal.runtime.ExceptionSafeCompositeListener;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.topology.ChildValidator;
 import dev.fanout.internal.topology.EngineConfig;
@@ -139,10 +139,10 @@ public final class EngineBuilder<T> {
                 new MemoryBudget(settings),
                 lagLimits,
                 chosen,
-                GuardedListener.of(listener, addedListeners),
+                ExceptionSafeCompositeListener.of(listener, addedListeners),
                 name,
                 warnings,
-                new AppendInterceptorChain(interceptors, warnings));
+                new InterceptorChain(interceptors, warnings));
         children.values().forEach(engineConfig::childFilter);
         return new Engine<>(store, engineConfig);
     }

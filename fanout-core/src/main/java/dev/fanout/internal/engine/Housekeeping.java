@@ -7,7 +7,7 @@ import dev.fanout.internal.cluster.RestoreDetector;
 import dev.fanout.internal.cluster.UnownedChildMonitor;
 import dev.fanout.internal.rebuild.DrillScheduler;
 import dev.fanout.internal.retention.RetentionWorker;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
@@ -24,7 +24,7 @@ import java.util.List;
  */
 final class Housekeeping<T> {
 
-    private static final SafeLogger LOG = SafeLogger.of(Housekeeping.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(Housekeeping.class);
     private static final int SWEEP_BATCH_SIZE = 10_000;
 
     private final NodeContext<T> node;

@@ -4,9 +4,9 @@ package dev.fanout.internal.engine;
 import dev.fanout.Append;
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.append.Routes;
+import dev.fanout.internal.append.AppendRoutingTable;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LayoutCache<T> {
 
-    private static final SafeLogger LOG = SafeLogger.of(LayoutCache.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(LayoutCache.class);
 
     private static final long LAYOUT_MAX_AGE = TimeUnit.SECONDS.toNanos(1);
 
@@ -37,7 +37,7 @@ final class LayoutCache<T> {
     private final Platform platform;
 
     private volatile @Nullable CachedLayout cached;
-    private volatile @Nullable Routes routes;
+    private volatile @Nullable AppendRoutingTable routingTable;
     private volatile long routesAt;
     private volatile long refreshedAt;
     private final AtomicBoolean refreshing = new AtomicBoolean();
@@ -53,7 +53,7 @@ final class LayoutCache<T> {
 
     /** Stores the layout that opening the store returned. */
     void opened(Layout layout) {
-        routes = Routes.of(engineConfig.streams(), layout);
+        routingTable = AppendRoutingTable.of(engineConfig.streams(), layout);
         routesAt = platform.nanoTime();
         refreshedAt = routesAt;
         cached = new CachedLayout(layout, routesAt);
@@ -102,19 +102,19 @@ final class LayoutCache<T> {
      * that it may use. Appends by entity type trigger a background read instead, which finds streams that a restore has
      * renumbered.
      */
-    Routes routes(T tx, @Nullable LocalNode<T> node, List<Append> batch) {
-        Routes last = routes;
+    AppendRoutingTable routingTable(T tx, @Nullable LocalNode<T> node, List<Append> batch) {
+        AppendRoutingTable last = routingTable;
         if (last == null) {
-            return Routes.of(engineConfig.streams(), readLayout(tx));
+            return AppendRoutingTable.of(engineConfig.streams(), readLayout(tx));
         }
         if (node != null && !last.isBuiltFrom(node.layout())) {
             last = buildRoutes(node.layout());
-            routes = last;
+            routingTable = last;
         } else if (node == null && isOld() && namesStreams(batch)) {
             routesAt = platform.nanoTime();
             last = reloadRoutes(tx, last);
             refreshedAt = routesAt;
-            routes = last;
+            routingTable = last;
         } else if (node == null) {
             refreshIfDue();
         }
@@ -130,7 +130,7 @@ final class LayoutCache<T> {
     }
 
     /** Keeps the previous routes if the read fails. The append then reports the error itself, or uses those routes. */
-    private Routes reloadRoutes(T tx, Routes last) {
+    private AppendRoutingTable reloadRoutes(T tx, AppendRoutingTable last) {
         try {
             return buildRoutes(readLayout(tx));
         } catch (FanoutException unknown) {
@@ -154,13 +154,13 @@ final class LayoutCache<T> {
         boolean complete = engineConfig.streams().stream()
                 .allMatch(stream -> layout.stream(stream.name()).isPresent());
         if (complete) {
-            routes = buildRoutes(layout);
+            routingTable = buildRoutes(layout);
         }
         return complete;
     }
 
-    private Routes buildRoutes(Layout layout) {
-        Routes now = Routes.refresh(engineConfig.streams(), layout);
+    private AppendRoutingTable buildRoutes(Layout layout) {
+        AppendRoutingTable now = AppendRoutingTable.refresh(engineConfig.streams(), layout);
         warnDeleted(now.deleted());
         return now;
     }

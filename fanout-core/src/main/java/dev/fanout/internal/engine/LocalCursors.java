@@ -22,7 +22,7 @@ final class LocalCursors<T> {
 
     private final NodeContext<T> node;
     private final CursorStoreAccess<T> cursorStoreAccess;
-    private final ChildRuntimes<T> childRuntimes;
+    private final ChildRuntimeCache<T> childRuntimeCache;
     private final RebuildWorkerFactory<T> rebuilds;
     private final Map<String, CursorWorker<T>> cursors = new ConcurrentHashMap<>();
     private volatile CursorContext context;
@@ -30,18 +30,18 @@ final class LocalCursors<T> {
 
     LocalCursors(
             NodeContext<T> node,
-            ChildRuntimes<T> childRuntimes,
+            ChildRuntimeCache<T> childRuntimeCache,
             RebuildWorkerFactory<T> rebuilds,
             CursorContext context) {
         this.node = node;
         this.cursorStoreAccess = CursorStoreAccess.of(node.store());
-        this.childRuntimes = childRuntimes;
+        this.childRuntimeCache = childRuntimeCache;
         this.rebuilds = rebuilds;
         this.context = context;
     }
 
     WorkerRunner begin(Lease lease, Resource.PartitionResource<T> child) {
-        ChildRuntime<T> childRuntime = childRuntimes.of(child);
+        ChildRuntime<T> childRuntime = childRuntimeCache.of(child);
         RunnerReference runnerReference = new RunnerReference();
         CursorWorker<T> worker = new CursorWorker<>(
                 lease,
@@ -98,7 +98,7 @@ final class LocalCursors<T> {
      * positions, and the old cache holds the previous incarnation's records there.
      */
     void replaceCaches() {
-        childRuntimes.clear();
+        childRuntimeCache.clear();
         context = context.with(new LogCache(context.settings()), context.settings());
     }
 
@@ -132,6 +132,6 @@ final class LocalCursors<T> {
                 worker.parkedRequestArrived();
             }
         }
-        survey.heads().forEach(logCache()::grown);
+        survey.heads().forEach(logCache()::onLogAdvanced);
     }
 }

@@ -5,13 +5,13 @@ import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.Settings;
 import dev.fanout.internal.await.WaiterRegistry;
-import dev.fanout.internal.cluster.DrainingLeases;
-import dev.fanout.internal.cluster.LeaseResources;
+import dev.fanout.internal.cluster.LeasableResources;
 import dev.fanout.internal.cluster.Membership;
 import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.cluster.Reconciler;
 import dev.fanout.internal.cluster.Reconciler.Job;
 import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.cluster.RevokedLeaseTracker;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.lag.LagMonitor;
 import dev.fanout.internal.log.LogCache;
@@ -19,7 +19,7 @@ import dev.fanout.internal.rebuild.RebuildWorkerFactory;
 import dev.fanout.internal.relay.RelayWorker;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
@@ -42,7 +42,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
-    private static final SafeLogger LOG = SafeLogger.of(LocalNode.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(LocalNode.class);
 
     private final NodeContext<T> context;
     private final ChildRegistry<T> childRegistry;
@@ -58,7 +58,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final RebuildWorkerFactory<T> rebuilds;
     private final Housekeeping<T> housekeeping;
 
-    private volatile LeaseResources<T> leaseResources;
+    private volatile LeasableResources<T> leasableResources;
     private final AtomicBoolean stale = new AtomicBoolean();
     private final AtomicBoolean stopRequested = new AtomicBoolean();
     private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
@@ -78,7 +78,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         FanoutListener listener = engineConfig.listener();
         this.childRegistry = childRegistry;
         this.nodeCapabilities = nodeCapabilities;
-        this.leaseResources = new LeaseResources<>(layout, childRegistry.all(), 0);
+        this.leasableResources = new LeasableResources<>(layout, childRegistry.all(), 0);
         this.membership =
                 new Membership(store.leases(), settings, platform, engineConfig.nodeName(), nodeCapabilities::names);
         this.reconciler = new Reconciler(
@@ -95,9 +95,9 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.reconciling = context.runner(reconciler);
         this.monitoring = context.runner(lagMonitor);
         this.relays = new LocalRelays(context);
-        this.rebuilds = new RebuildWorkerFactory<>(store, engineConfig, childRegistry, new DrainingLeases());
+        this.rebuilds = new RebuildWorkerFactory<>(store, engineConfig, childRegistry, new RevokedLeaseTracker());
         this.housekeeping = new Housekeeping<>(context, childRegistry, onRestore);
-        ChildRuntimes<T> childRuntimes = new ChildRuntimes<>(
+        ChildRuntimeCache<T> childRuntimeCache = new ChildRuntimeCache<>(
                 store, engineConfig, childRegistry, this::layout, this::appended, this::refreshCapabilities);
         CursorContext cursorContext = new CursorContext(
                 new LogCache(settings),
@@ -106,10 +106,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 listener,
                 reconciler,
                 waiterRegistry,
-                lagMonitor.recentFailures(),
+                lagMonitor.failureBuffer(),
                 this::leaveToOthers,
                 platform);
-        this.cursors = new LocalCursors<>(context, childRuntimes, rebuilds, cursorContext);
+        this.cursors = new LocalCursors<>(context, childRuntimeCache, rebuilds, cursorContext);
     }
 
     void start() {
@@ -209,7 +209,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     /** Returns the layout as of the last survey. */
     Layout layout() {
-        return leaseResources.layout();
+        return leasableResources.layout();
     }
 
     /** Triggers a heartbeat and a reconciliation after the children or this node's capabilities have changed. */
@@ -228,8 +228,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         relays.notified(source);
     }
 
-    void hinted() {
-        relays.hinted();
+    void expectCommit() {
+        relays.expectCommit();
     }
 
     /** Returns whether this node owns a child's partition. */
@@ -249,7 +249,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     @Override
     public void published() {
-        cursors.logCache().allGrown();
+        cursors.logCache().onAllLogsAdvanced();
     }
 
     @Override
@@ -280,12 +280,12 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     @Override
     public Map<String, Job> all() {
-        return leaseResources.all();
+        return leasableResources.all();
     }
 
     @Override
     public WorkerRunner begin(Lease lease) {
-        Resource<T> resource = leaseResources.named(lease.resource());
+        Resource<T> resource = leasableResources.named(lease.resource());
         if (resource instanceof Resource.LaneResource<T> lane) {
             return relays.begin(lease, lane.no(), cursors.logCache());
         }
@@ -308,18 +308,18 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     @Override
     public void onSurvey(Survey survey, List<Node> alive) {
         relays.setOthersAlive(alive.size() > 1);
-        rebuilds.drainingLeases().update(survey, alive);
+        rebuilds.revokedLeaseTracker().update(survey, alive);
         housekeeping.detectRestore(survey.incarnation());
         if (stale.getAndSet(false)) {
             reconciler.replaceWorkers();
             cursors.replaceCaches();
         }
-        leaseResources = leaseResources.of(
+        leasableResources = leasableResources.of(
                 survey.layout(), childRegistry.all(), survey.incarnation().no());
-        if (nodeCapabilities.replaced(leaseResources.replaced())) {
+        if (nodeCapabilities.replaced(leasableResources.replaced())) {
             changed();
         }
-        context.config().memoryBudget().divideAmong(leaseResources.cursors());
+        context.config().memoryBudget().divideAmong(leasableResources.cursors());
         housekeeping.checkChildren(survey.layout(), alive, membership.isWithdrawn());
         if (nodeCapabilities.hasUnknownFilters()) { // the whole queue may be waiting for an instance to change
             refreshCapabilities();

@@ -27,7 +27,7 @@ final class LocalRelays {
         }
 
         void hinted(boolean listening) {
-            worker.hinted(listening).ifPresent(workerRunner::signalAfter);
+            worker.expectCommit(listening).ifPresent(workerRunner::signalAfter);
         }
     }
 
@@ -84,7 +84,7 @@ final class LocalRelays {
     }
 
     /** Schedules a poll for rows that are about to be committed. */
-    void hinted() {
+    void expectCommit() {
         relays.values().forEach(relay -> relay.hinted(listening));
     }
 }

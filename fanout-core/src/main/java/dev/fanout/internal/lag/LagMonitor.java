@@ -10,7 +10,7 @@ import dev.fanout.Status.State;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Cursors.Counts;
@@ -46,7 +46,7 @@ import java.util.stream.Stream;
  */
 public final class LagMonitor implements Worker {
 
-    private static final SafeLogger LOG = SafeLogger.of(LagMonitor.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(LagMonitor.class);
 
     /**
      * Keeps an idle engine's cost negligible. The interval is shorter if needed to poll three times per late threshold.
@@ -65,11 +65,11 @@ public final class LagMonitor implements Worker {
     private final FanoutListener listener;
     private final Duration interval;
     private final long relayTimeout;
-    private final RecentFailures recentFailures;
+    private final PartitionFailureBuffer failureBuffer;
     private final UnownedChildFinder hosts;
-    private final ConsumerOutagePublisher consumerOutagePublisher;
+    private final StoredConsumerOutages storedConsumerOutages;
     private final Duration leaseLength;
-    private final Map<String, LagTrend> trends = new HashMap<>();
+    private final Map<String, LagTrendClassifier> trends = new HashMap<>();
     private final Map<Integer, Long> lastRelayPolls = new HashMap<>();
     private final Map<String, State> reported = new HashMap<>();
     private final Map<String, Stall> stalls = new HashMap<>();
@@ -95,9 +95,9 @@ public final class LagMonitor implements Worker {
             Platform platform,
             FanoutListener listener,
             WarningThrottle warnings,
-            ConsumerOutagePublisher consumerOutagePublisher) {
-        this.consumerOutagePublisher = consumerOutagePublisher;
-        this.recentFailures = new RecentFailures(warnings);
+            StoredConsumerOutages storedConsumerOutages) {
+        this.storedConsumerOutages = storedConsumerOutages;
+        this.failureBuffer = new PartitionFailureBuffer(warnings);
         this.leaseLength = settings.leaseLength();
         this.hosts = new UnownedChildFinder(leaseLength);
         this.distances = distances;
@@ -116,8 +116,8 @@ public final class LagMonitor implements Worker {
     }
 
     /** Returns the buffer of failures that this monitor stores for other processes. */
-    public RecentFailures recentFailures() {
-        return recentFailures;
+    public PartitionFailureBuffer failureBuffer() {
+        return failureBuffer;
     }
 
     /** Discards earlier readings, so that the time for which the node was stopped does not count as a stall. */
@@ -138,7 +138,7 @@ public final class LagMonitor implements Worker {
      */
     @Override
     public NextStep step() {
-        recentFailures.warnings().flush();
+        failureBuffer.warnings().flush();
         try {
             poll();
             return NextStep.after(interval);
@@ -148,13 +148,13 @@ public final class LagMonitor implements Worker {
     }
 
     private void poll() {
-        List<Failed> pending = recentFailures.pending();
+        List<Failed> pending = failureBuffer.pending();
         if (!pending.isEmpty()) {
             distances.failed(pending);
-            recentFailures.stored(pending);
+            failureBuffer.stored(pending);
         }
         Status status = read();
-        consumerOutagePublisher.clearExpired(platform.nanoTime());
+        storedConsumerOutages.clearExpired(platform.nanoTime());
         Map<String, Lag> lags = lags(status.lanes(), status.children());
         reportRemoved(lags.keySet());
         Map<String, Lag> stuck = new TreeMap<>();
@@ -213,7 +213,7 @@ public final class LagMonitor implements Worker {
         // Read the clock under the lock: concurrent readings can complete in either order.
         long now = platform.nanoTime();
         Set<String> stuck = new HashSet<>(hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now));
-        stuck.addAll(consumerOutagePublisher.starved(reading.places(), now));
+        stuck.addAll(storedConsumerOutages.starved(reading.places(), now));
         Pipeline pipeline = new Pipeline(current, reading, this::isDraining);
         Status status = new Status(
                 reading.lanes().stream()
@@ -244,7 +244,7 @@ public final class LagMonitor implements Worker {
     }
 
     private Status.Lane classify(Lane lane, Pipeline pipeline, long now) {
-        State state = lagTrend(Resource.LaneResource.name(lane.lane()))
+        State state = lagTrendClassifier(Resource.LaneResource.name(lane.lane()))
                 .classify(now, pipeline.level(lane), lane.age(), pipeline.isUpstreamDraining(lane));
         return new Status.Lane(
                 lane.lane(),
@@ -284,7 +284,7 @@ public final class LagMonitor implements Worker {
 
     private Lag lag(Place place, Pipeline pipeline, long now) {
         Duration age = age(place, now);
-        State state = lagTrend(Resource.PartitionResource.name(place.child(), place.partition()))
+        State state = lagTrendClassifier(Resource.PartitionResource.name(place.child(), place.partition()))
                 .classify(now, Pipeline.level(place), age, pipeline.isUpstreamDraining(place));
         return new Lag(place.due() + place.ofHistory().unfilled(), age, state);
     }
@@ -308,12 +308,12 @@ public final class LagMonitor implements Worker {
     }
 
     private boolean isDraining(String resource) {
-        LagTrend trend = trends.get(resource);
+        LagTrendClassifier trend = trends.get(resource);
         return trend != null && trend.isDraining();
     }
 
-    private LagTrend lagTrend(String resource) {
-        return trends.computeIfAbsent(resource, first -> new LagTrend(limits));
+    private LagTrendClassifier lagTrendClassifier(String resource) {
+        return trends.computeIfAbsent(resource, first -> new LagTrendClassifier(limits));
     }
 
     private static Map<String, Lag> lags(List<Status.Lane> lanes, List<Status.Child> children) {

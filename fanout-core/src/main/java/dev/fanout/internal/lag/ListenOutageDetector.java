@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lag;
 
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
  */
 final class ListenOutageDetector {
 
-    private static final SafeLogger LOG = SafeLogger.of(ListenOutageDetector.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(ListenOutageDetector.class);
 
     private final BooleanSupplier connectionLost;
     private final long gracePeriod;

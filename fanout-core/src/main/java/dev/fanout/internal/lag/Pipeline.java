@@ -3,7 +3,7 @@ package dev.fanout.internal.lag;
 
 import dev.fanout.internal.cluster.Resource.LaneResource;
 import dev.fanout.internal.cluster.Resource.PartitionResource;
-import dev.fanout.internal.lag.LagTrend.Level;
+import dev.fanout.internal.lag.LagTrendClassifier.Level;
 import dev.fanout.spi.Distances.Lane;
 import dev.fanout.spi.Distances.Place;
 import dev.fanout.spi.Distances.Reading;

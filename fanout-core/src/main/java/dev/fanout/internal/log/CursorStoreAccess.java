@@ -17,16 +17,21 @@ import java.util.function.Supplier;
  * @param <T> the transaction handle of the store
  */
 public record CursorStoreAccess<T>(
-        Log log, Cursors<T> cursors, Parked parked, Queues queues, Supplier<Instant> clock, RecordSource source) {
+        Log log, Cursors<T> cursors, Parked parked, Queues queues, Supplier<Instant> clock, RecordSourceKind source) {
 
     /** Returns the stores for reading the published log with the stored cursors. */
     public static <T> CursorStoreAccess<T> of(Store<T> store) {
         return new CursorStoreAccess<>(
-                store.log(), store.cursors(), store.parked(), store.queues(), store.retention()::now, RecordSource.LOG);
+                store.log(),
+                store.cursors(),
+                store.parked(),
+                store.queues(),
+                store.retention()::now,
+                RecordSourceKind.LOG);
     }
 
     /** Returns a copy that reads a sequential source, such as the history, in place of the log. */
     public CursorStoreAccess<T> paged(Log pages, Cursors<T> pagedCursors) {
-        return new CursorStoreAccess<>(pages, pagedCursors, parked, queues, clock, RecordSource.HISTORY);
+        return new CursorStoreAccess<>(pages, pagedCursors, parked, queues, clock, RecordSourceKind.HISTORY);
     }
 }

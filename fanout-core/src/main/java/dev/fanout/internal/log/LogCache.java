@@ -41,7 +41,7 @@ public final class LogCache {
         long position();
 
         /** Called when the partition may have new records. */
-        void grown();
+        void onLogAdvanced();
     }
 
     private record BatchKey(StreamPartition partition, long position) {}
@@ -58,8 +58,8 @@ public final class LogCache {
     }
 
     private static final class CachedPartition {
-        private final TreeMap<Long, CachedBatch> slabs = new TreeMap<>();
-        private long growths;
+        private final TreeMap<Long, CachedBatch> batches = new TreeMap<>();
+        private long notificationCount;
         private long tail = -1;
         private long tailAsOf = -1;
         /** Whether a reader, including a lookahead, has reached the tail since the last publication. */
@@ -69,7 +69,7 @@ public final class LogCache {
     private final int slabRecords;
     private final long maxBytes;
     private final Map<StreamPartition, CachedPartition> partitions = new HashMap<>();
-    private final LinkedHashMap<BatchKey, CachedBatch> byUse = new LinkedHashMap<>(64, 0.75f, true);
+    private final LinkedHashMap<BatchKey, CachedBatch> lruOrder = new LinkedHashMap<>(64, 0.75f, true);
     private final ReadCoalescer readCoalescer = new ReadCoalescer();
     private final Set<CacheReader> readers = new CopyOnWriteArraySet<>();
     private long bytes;
@@ -105,8 +105,8 @@ public final class LogCache {
         return isAwaited(tails.keySet());
     }
 
-    private synchronized boolean isAwaited(Set<StreamPartition> some) {
-        return some.stream().anyMatch(at -> cachedPartition(at).awaited);
+    private synchronized boolean isAwaited(Set<StreamPartition> candidates) {
+        return candidates.stream().anyMatch(at -> cachedPartition(at).awaited);
     }
 
     /**
@@ -118,9 +118,9 @@ public final class LogCache {
     public void published(StreamPartition at, long tail, List<LogRecord> records) {
         synchronized (this) {
             CachedPartition partition = cachedPartition(at);
-            partition.growths++;
+            partition.notificationCount++;
             partition.tail = tail;
-            partition.tailAsOf = partition.growths;
+            partition.tailAsOf = partition.notificationCount;
             partition.awaited = false;
             put(at, records);
         }
@@ -130,26 +130,26 @@ public final class LogCache {
     /**
      * Notifies the readers before {@code head}, the position after the last record, of a publication by another node.
      */
-    public void grown(StreamPartition at, long head) {
+    public void onLogAdvanced(StreamPartition at, long head) {
         synchronized (this) {
             CachedPartition partition = cachedPartition(at);
             if (partition.tail < head) {
-                partition.growths++;
+                partition.notificationCount++;
             }
         }
         for (CacheReader cacheReader : readers) {
             if (cacheReader.partition().equals(at) && cacheReader.position() < head) {
-                cacheReader.grown();
+                cacheReader.onLogAdvanced();
             }
         }
     }
 
     /** Notifies all readers that the log may have grown. */
-    public void allGrown() {
+    public void onAllLogsAdvanced() {
         synchronized (this) {
-            readers.forEach(cacheReader -> cachedPartition(cacheReader.partition()).growths++);
+            readers.forEach(cacheReader -> cachedPartition(cacheReader.partition()).notificationCount++);
         }
-        readers.forEach(CacheReader::grown);
+        readers.forEach(CacheReader::onLogAdvanced);
     }
 
     /**
@@ -181,9 +181,9 @@ public final class LogCache {
             if (!known.isEmpty() || awaits(at, from)) {
                 return known;
             }
-            Supplier<Log.Slab> slab = () -> new Log.Slab(log.get(), Optional.empty());
+            Supplier<Log.Slab> batchReader = () -> new Log.Slab(log.get(), Optional.empty());
             Optional<Log.Slab> answer = readCoalescer.read(
-                    at, from, limit, Duration.ZERO, growths(at), () -> readLog(at, from, ahead, slab));
+                    at, from, limit, Duration.ZERO, notificationCount(at), () -> readLog(at, from, ahead, batchReader));
             if (answer.isPresent()) {
                 return answer.get().records();
             }
@@ -193,19 +193,19 @@ public final class LogCache {
     /** Reads and caches the records that are due. Concurrent readers with the same delay share one query. */
     Log.Slab readDue(StreamPartition at, long from, int limit, Duration delay, Supplier<Log.Slab> log) {
         return readCoalescer
-                .read(at, from, limit, delay, growths(at), () -> readLog(at, from, false, log))
+                .read(at, from, limit, delay, notificationCount(at), () -> readLog(at, from, false, log))
                 .orElseGet(log);
     }
 
-    private synchronized long growths(StreamPartition at) {
-        return cachedPartition(at).growths;
+    private synchronized long notificationCount(StreamPartition at) {
+        return cachedPartition(at).notificationCount;
     }
 
     private Log.Slab readLog(StreamPartition at, long from, boolean ahead, Supplier<Log.Slab> log) {
-        long growths;
+        long notificationCount;
         long asOf;
         synchronized (this) {
-            growths = cachedPartition(at).growths;
+            notificationCount = cachedPartition(at).notificationCount;
             asOf = clearCount;
         }
         Log.Slab read = log.get();
@@ -216,9 +216,10 @@ public final class LogCache {
             }
             CachedPartition partition = cachedPartition(at);
             if (read.records().isEmpty()) {
-                if (partition.growths == growths && read.dueIn().isEmpty()) {
+                if (partition.notificationCount == notificationCount
+                        && read.dueIn().isEmpty()) {
                     partition.tail = from;
-                    partition.tailAsOf = growths;
+                    partition.tailAsOf = notificationCount;
                 }
             } else if (ahead || readersOf(at) > 1) {
                 // A single cursor never reads a record twice, so caching would not help it.
@@ -242,7 +243,7 @@ public final class LogCache {
     /** Returns whether {@code position} is the current tail, and if so notes that a reader is waiting there. */
     private synchronized boolean awaits(StreamPartition at, long position) {
         CachedPartition partition = cachedPartition(at);
-        boolean tail = partition.tail == position && partition.tailAsOf == partition.growths;
+        boolean tail = partition.tail == position && partition.tailAsOf == partition.notificationCount;
         partition.awaited |= tail;
         return tail;
     }
@@ -268,15 +269,15 @@ public final class LogCache {
     public synchronized void clear() {
         clearCount++;
         partitions.values().forEach(partition -> {
-            partition.slabs.clear();
+            partition.batches.clear();
             partition.tail = -1;
         });
-        byUse.clear();
+        lruOrder.clear();
         bytes = 0;
     }
 
     /** Returns the records before the first gap. A batch must have consecutive positions. */
-    public static List<LogRecord> dense(List<LogRecord> records) {
+    public static List<LogRecord> contiguousPrefix(List<LogRecord> records) {
         for (int i = 1; i < records.size(); i++) {
             if (records.get(i).position() != records.get(i - 1).position() + 1) {
                 return records.subList(0, i);
@@ -291,30 +292,30 @@ public final class LogCache {
         List<LogRecord> found = new ArrayList<>();
         long next = from;
         while (found.size() < limit) {
-            Map.Entry<Long, CachedBatch> entry = partition.slabs.floorEntry(next);
+            Map.Entry<Long, CachedBatch> entry = partition.batches.floorEntry(next);
             if (entry == null || entry.getValue().end() <= next) {
                 return found;
             }
-            CachedBatch slab = entry.getValue();
-            byUse.get(new BatchKey(at, slab.first()));
-            int begin = (int) (next - slab.first());
-            int end = Math.min(slab.records().size(), begin + limit - found.size());
-            found.addAll(slab.records().subList(begin, end));
-            next = slab.first() + end;
+            CachedBatch batchReader = entry.getValue();
+            lruOrder.get(new BatchKey(at, batchReader.first()));
+            int begin = (int) (next - batchReader.first());
+            int end = Math.min(batchReader.records().size(), begin + limit - found.size());
+            found.addAll(batchReader.records().subList(begin, end));
+            next = batchReader.first() + end;
         }
         return found;
     }
 
     /** Adds the records that are not yet cached. */
     private void put(StreamPartition at, List<LogRecord> records) {
-        TreeMap<Long, CachedBatch> slabs = cachedPartition(at).slabs;
-        List<LogRecord> rest = dense(records);
+        TreeMap<Long, CachedBatch> batches = cachedPartition(at).batches;
+        List<LogRecord> rest = contiguousPrefix(records);
         while (!rest.isEmpty()) {
             long first = rest.get(0).position();
-            Map.Entry<Long, CachedBatch> before = slabs.floorEntry(first);
+            Map.Entry<Long, CachedBatch> before = batches.floorEntry(first);
             long covered =
                     before == null ? first : Math.max(first, before.getValue().end());
-            Long after = slabs.ceilingKey(covered);
+            Long after = batches.ceilingKey(covered);
             int begin = (int) Math.min(rest.size(), covered - first);
             int end = after == null ? rest.size() : (int) Math.min(rest.size(), after - first);
             if (begin < end) {
@@ -325,19 +326,19 @@ public final class LogCache {
         evict();
     }
 
-    private void add(StreamPartition at, CachedBatch slab) {
-        cachedPartition(at).slabs.put(slab.first(), slab);
-        byUse.put(new BatchKey(at, slab.first()), slab);
-        bytes += slab.bytes();
+    private void add(StreamPartition at, CachedBatch batchReader) {
+        cachedPartition(at).batches.put(batchReader.first(), batchReader);
+        lruOrder.put(new BatchKey(at, batchReader.first()), batchReader);
+        bytes += batchReader.bytes();
     }
 
     private void evict() {
-        var oldest = byUse.entrySet().iterator();
+        var oldest = lruOrder.entrySet().iterator();
         while (bytes > maxBytes && oldest.hasNext()) {
             Map.Entry<BatchKey, CachedBatch> entry = oldest.next();
             oldest.remove();
             cachedPartition(entry.getKey().partition())
-                    .slabs
+                    .batches
                     .remove(entry.getKey().position());
             bytes -= entry.getValue().bytes();
         }
@@ -358,7 +359,7 @@ public final class LogCache {
     private void notifyReaders(StreamPartition at) {
         for (CacheReader cacheReader : readers) {
             if (cacheReader.partition().equals(at)) {
-                cacheReader.grown();
+                cacheReader.onLogAdvanced();
             }
         }
     }

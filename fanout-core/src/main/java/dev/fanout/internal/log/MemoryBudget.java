@@ -35,12 +35,12 @@ public final class MemoryBudget {
     }
 
     /** Returns the maximum payload bytes of a batch. */
-    public int slabBytes() {
+    public int maxBatchBytes() {
         return (int) Math.max(1, Math.min(settings.slabBytes(), share()));
     }
 
     /** Returns the maximum records of a batch. Records without a payload use memory too. */
-    public int slabRecords() {
+    public int maxBatchRecords() {
         return (int) Math.max(1, Math.min(settings.slabRecords(), share() / OVERHEAD));
     }
 
@@ -49,7 +49,7 @@ public final class MemoryBudget {
      * records singly.
      */
     public int slots(LogRecord record) {
-        long slots = 1 + (weight(record) * settings.slabRecords() - 1) / slabBytes();
+        long slots = 1 + (weight(record) * settings.slabRecords() - 1) / maxBatchBytes();
         return (int) Math.min(slots, settings.slabRecords());
     }
 

@@ -29,10 +29,10 @@ public final class PartitionReader {
     private final Duration delay;
     private final Log log;
     private final LogCache logCache;
-    private final ReplayMarker replayMarker;
+    private final ReplayedRecordMarker replayedRecordMarker;
     private final Supplier<Instant> clock;
-    private volatile RecordSource source;
-    private @Nullable LogRecord lastOfSlab;
+    private volatile RecordSourceKind source;
+    private @Nullable LogRecord lastOfBatch;
     private @Nullable LogRecord furthest;
 
     public PartitionReader(
@@ -46,25 +46,26 @@ public final class PartitionReader {
         this.logCache = logCache;
         this.clock = cursorStoreAccess.clock();
         this.source = cursorStoreAccess.source();
-        this.replayMarker = new ReplayMarker(cursorStoreAccess.cursors(), attachment, partition.partition());
+        this.replayedRecordMarker =
+                new ReplayedRecordMarker(cursorStoreAccess.cursors(), attachment, partition.partition());
     }
 
     /** Sets whether a server crash would be reported, so that cached records can be trusted until then. */
     public void setTrusted(boolean trusted) {
-        if (source != RecordSource.HISTORY) {
-            source = trusted ? RecordSource.LOG : RecordSource.UNMONITORED_LOG;
+        if (source != RecordSourceKind.HISTORY) {
+            source = trusted ? RecordSourceKind.LOG : RecordSourceKind.UNMONITORED_LOG;
         }
     }
 
-    public RecordSource source() {
+    public RecordSourceKind source() {
         return source;
     }
 
     /** Reads consecutive records from a position on, at most {@code limit} records and {@code bytes} bytes. */
     public Log.Slab read(long position, int limit, int bytes) {
-        Log.Slab slab = marked(readThroughCache(position, limit, bytes));
-        lastOfSlab = source.needsVerification() ? last(slab) : null;
-        return slab;
+        Log.Slab batch = marked(readThroughCache(position, limit, bytes));
+        lastOfBatch = source.needsVerification() ? last(batch) : null;
+        return batch;
     }
 
     /**
@@ -76,12 +77,12 @@ public final class PartitionReader {
                 source.needsVerification()
                         ? readVerified(position, limit, bytes)
                         : readThroughCache(position, limit, bytes));
-        boolean isGone = !next.records().isEmpty() && next.records().get(0).position() > position;
-        return isGone ? new Log.Slab(List.of(), Optional.empty()) : next;
+        boolean isRemoved = !next.records().isEmpty() && next.records().get(0).position() > position;
+        return isRemoved ? new Log.Slab(List.of(), Optional.empty()) : next;
     }
 
-    private Log.Slab marked(Log.Slab slab) {
-        return new Log.Slab(replayMarker.mark(LogCache.dense(slab.records())), slab.dueIn());
+    private Log.Slab marked(Log.Slab batch) {
+        return new Log.Slab(replayedRecordMarker.mark(LogCache.contiguousPrefix(batch.records())), batch.dueIn());
     }
 
     /**
@@ -90,7 +91,7 @@ public final class PartitionReader {
      */
     private Log.Slab readVerified(long position, int limit, int bytes) {
         Log.Slab next = readLog(position, limit, bytes);
-        confirm(lastOfSlab);
+        confirm(lastOfBatch);
         confirm(furthest);
         LogRecord last = last(next);
         if (last != null && (furthest == null || last.position() > furthest.position())) {
@@ -106,16 +107,16 @@ public final class PartitionReader {
     }
 
     private boolean isStored(LogRecord seen) {
-        LogRecord there = last(log.read(partition, seen.position(), 1, 1, Duration.ZERO));
-        return there != null
-                && there.event().id().equals(seen.event().id())
-                && there.committedAt().equals(seen.committedAt());
+        LogRecord stored = last(log.read(partition, seen.position(), 1, 1, Duration.ZERO));
+        return stored != null
+                && stored.event().id().equals(seen.event().id())
+                && stored.committedAt().equals(seen.committedAt());
     }
 
-    private static @Nullable LogRecord last(Log.Slab slab) {
-        return slab.records().isEmpty()
+    private static @Nullable LogRecord last(Log.Slab batch) {
+        return batch.records().isEmpty()
                 ? null
-                : slab.records().get(slab.records().size() - 1);
+                : batch.records().get(batch.records().size() - 1);
     }
 
     /** Resets the furthest record that the lookahead has read. */

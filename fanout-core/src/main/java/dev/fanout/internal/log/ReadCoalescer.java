@@ -19,27 +19,27 @@ final class ReadCoalescer {
     private record ReadKey(StreamPartition partition, long position, Duration delay) {}
 
     /** A read in flight, with the partition's growth count at its start. */
-    private record PendingRead(long growths, CompletableFuture<Log.Slab> result) {}
+    private record PendingRead(long notificationCount, CompletableFuture<Log.Slab> result) {}
 
     /**
      * Queries the log, or waits for an equal query in flight.
      *
      * @param limit the maximum number of records to take from a shared result
      * @param delay the minimum age of the records
-     * @param growths the partition's current growth count
+     * @param notificationCount the partition's current growth count
      * @return the records; empty if the shared query found none and began before the last growth. That notification is
      *     not repeated, so the caller MUST read again
      */
     Optional<Log.Slab> read(
-            StreamPartition at, long from, int limit, Duration delay, long growths, Supplier<Log.Slab> log) {
+            StreamPartition at, long from, int limit, Duration delay, long notificationCount, Supplier<Log.Slab> log) {
         ReadKey readKey = new ReadKey(at, from, delay);
-        PendingRead mine = new PendingRead(growths, new CompletableFuture<>());
-        PendingRead others = inFlight.putIfAbsent(readKey, mine);
-        if (others == null) {
-            return Optional.of(read(readKey, mine, log));
+        PendingRead ownRead = new PendingRead(notificationCount, new CompletableFuture<>());
+        PendingRead concurrentRead = inFlight.putIfAbsent(readKey, ownRead);
+        if (concurrentRead == null) {
+            return Optional.of(read(readKey, ownRead, log));
         }
-        Log.Slab joined = joined(others.result());
-        if (joined.records().isEmpty() && others.growths() < growths) {
+        Log.Slab joined = joined(concurrentRead.result());
+        if (joined.records().isEmpty() && concurrentRead.notificationCount() < notificationCount) {
             return Optional.empty();
         }
         return Optional.of(
@@ -49,22 +49,22 @@ final class ReadCoalescer {
     }
 
     /** Runs the query. Unregisters it before waking the waiters, so that a waiter that retries starts a new one. */
-    private Log.Slab read(ReadKey readKey, PendingRead mine, Supplier<Log.Slab> log) {
+    private Log.Slab read(ReadKey readKey, PendingRead ownRead, Supplier<Log.Slab> log) {
         try {
             Log.Slab records = log.get();
             inFlight.remove(readKey);
-            mine.result().complete(records);
+            ownRead.result().complete(records);
             return records;
         } catch (RuntimeException | Error failure) {
             inFlight.remove(readKey);
-            mine.result().completeExceptionally(failure);
+            ownRead.result().completeExceptionally(failure);
             throw failure;
         }
     }
 
-    private static Log.Slab joined(CompletableFuture<Log.Slab> others) {
+    private static Log.Slab joined(CompletableFuture<Log.Slab> concurrentRead) {
         try {
-            return others.join();
+            return concurrentRead.join();
         } catch (CompletionException failed) {
             throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
         }

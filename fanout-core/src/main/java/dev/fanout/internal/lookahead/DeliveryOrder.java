@@ -20,7 +20,7 @@ public final class DeliveryOrder {
 
     private final TenantLookahead tenantLookahead;
     private final Platform platform;
-    private final CallSizer callSizer = new CallSizer();
+    private final ProjectionCallSizer projectionCallSizer = new ProjectionCallSizer();
     private long overheadNanos;
 
     public DeliveryOrder(TenantLookahead tenantLookahead, Platform platform) {
@@ -42,10 +42,10 @@ public final class DeliveryOrder {
                 .iterator();
     }
 
-    /** Returns the events of one {@link TenantTimeSlice}, which adds newly arrived records to the plan as it runs. */
+    /** Returns the events of one {@link TenantFairCallIterator}, which adds newly arrived records to the plan as it runs. */
     public Iterator<List<Due>> timeSliced(BatchPlanner planner) {
-        return new TenantTimeSlice(
-                order(planner), callSizer, overheadNanos, rest -> withArrivals(rest, planner), platform);
+        return new TenantFairCallIterator(
+                order(planner), projectionCallSizer, overheadNanos, rest -> withArrivals(rest, planner), platform);
     }
 
     /** Records the time that a step spent outside delivery calls. */

@@ -66,15 +66,15 @@ public final class RetryLookahead {
      * Returns the next deliverable events beyond the batch, in log order. Entities whose retry is due and entities that
      * have not failed have separate quotas, so retries cannot starve the latter.
      *
-     * @param slab the batch at the cursor
+     * @param batch the batch at the cursor
      * @param failing the failing entities
      * @param waiting those whose backoff has not expired
      * @param settled the records settled ahead of the cursor, by position
-     * @param most each quota, in {@linkplain MemoryBudget#slots record slots}
+     * @param limit each quota, in {@linkplain MemoryBudget#slots record slots}
      */
     public List<LogRecord> scan(
-            List<LogRecord> slab, Set<Long> failing, Set<Long> waiting, Map<Long, Disposition> settled, int most) {
-        List<LogRecord> unsettled = slab.stream()
+            List<LogRecord> batch, Set<Long> failing, Set<Long> waiting, Map<Long, Disposition> settled, int limit) {
+        List<LogRecord> unsettled = batch.stream()
                 .filter(one -> !settled.containsKey(one.position()))
                 .toList();
         Set<Long> blocked = new HashSet<>(waiting);
@@ -82,14 +82,15 @@ public final class RetryLookahead {
         rewind(blocked);
         // The next batch may be smaller.
         unsettled.forEach(this::skip);
-        scannedTo = Math.max(scannedTo, slab.get(slab.size() - 1).position() + 1);
+        scannedTo = Math.max(scannedTo, batch.get(batch.size() - 1).position() + 1);
         long from = scannedTo;
-        int allowed = failing.size() > OUTAGE_THRESHOLD ? Math.min(OUTAGE_PROBES, most) : most;
+        int allowed = failing.size() > OUTAGE_THRESHOLD ? Math.min(OUTAGE_PROBES, limit) : limit;
         int freshQuota = allowed;
-        int retryQuota = most;
+        int retryQuota = limit;
         List<LogRecord> others = new ArrayList<>();
         for (int read = 0; read < MAX_BATCHES_PER_SCAN; read++) {
-            Log.Slab next = partitionReader.readBeyond(from, memoryBudget.slabRecords(), memoryBudget.slabBytes());
+            Log.Slab next =
+                    partitionReader.readBeyond(from, memoryBudget.maxBatchRecords(), memoryBudget.maxBatchBytes());
             dueIn = next.dueIn();
             if (next.records().isEmpty()) {
                 return others;

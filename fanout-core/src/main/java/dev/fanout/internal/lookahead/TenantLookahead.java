@@ -135,7 +135,7 @@ public final class TenantLookahead {
 
     private void scan() {
         List<LogRecord> page = partitionReader
-                .readBeyond(scannedTo, memoryBudget.slabRecords(), memoryBudget.slabBytes())
+                .readBeyond(scannedTo, memoryBudget.maxBatchRecords(), memoryBudget.maxBatchBytes())
                 .records();
         if (slots(page.stream().filter(this::isQuiet)) > freeSlots()) {
             excludeNoisyTenants(page);

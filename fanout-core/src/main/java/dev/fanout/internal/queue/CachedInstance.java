@@ -9,7 +9,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A node's view of a queue instance. Its declarative filter is held by the index in {@link Subscriptions}. */
+/** A node's view of a queue instance. Its declarative filter is held by the index in {@link IndexedInstanceCache}. */
 final class CachedInstance {
 
     private final long no;

@@ -39,9 +39,9 @@ final class EnqueuePlan {
     static final int MAX_ITEMS = 10_000;
 
     private final ChildFilter childFilter;
-    private final FilterRetrier filterRetrier;
+    private final InstanceFilterRetrier instanceFilterRetrier;
     private final QueueDepthLimiter queueDepthLimiter;
-    private final FilterInvoker calls;
+    private final HangIsolatingFilterInvoker calls;
     private final Platform platform;
     private final List<Item> items = new ArrayList<>();
     private final Map<Long, Integer> taken = new HashMap<>();
@@ -68,12 +68,12 @@ final class EnqueuePlan {
      */
     EnqueuePlan(
             ChildFilter childFilter,
-            FilterRetrier filterRetrier,
+            InstanceFilterRetrier instanceFilterRetrier,
             QueueDepthLimiter queueDepthLimiter,
-            FilterInvoker calls,
+            HangIsolatingFilterInvoker calls,
             Platform platform) {
         this.childFilter = childFilter;
-        this.filterRetrier = filterRetrier;
+        this.instanceFilterRetrier = instanceFilterRetrier;
         this.queueDepthLimiter = queueDepthLimiter;
         this.calls = calls;
         this.platform = platform;
@@ -88,7 +88,7 @@ final class EnqueuePlan {
     }
 
     /**
-     * Offers records in order until the step is full. The position is kept in fields because {@link FilterInvoker#run}
+     * Offers records in order until the step is full. The position is kept in fields because {@link HangIsolatingFilterInvoker#run}
      * resumes the loop on another thread after a call that hangs.
      *
      * @param records the records
@@ -136,15 +136,15 @@ final class EnqueuePlan {
             if (!passes(instance, record)) {
                 return;
             }
-        } catch (FilterInvoker.Detached detached) {
+        } catch (HangIsolatingFilterInvoker.Detached detached) {
             throw detached;
         } catch (Throwable failure) {
             failed(instance, record, failure, begun);
             return;
         }
-        State refusal = put(instance, record);
-        if (refusal != null) {
-            fallBehind(instance, record, refusal);
+        State limitState = put(instance, record);
+        if (limitState != null) {
+            fallBehind(instance, record, limitState);
         }
     }
 
@@ -166,20 +166,20 @@ final class EnqueuePlan {
             if (!passes(instance, record)) {
                 return true;
             }
-        } catch (FilterInvoker.Detached detached) {
+        } catch (HangIsolatingFilterInvoker.Detached detached) {
             throw detached;
         } catch (Throwable failure) {
-            Block block = filterRetrier
+            Block block = instanceFilterRetrier
                     .of(instance.no())
                     .failedAgain(instance.no(), record, Outcome.failed(failure), begun, platform.nanoTime());
             block(block, instance, record, failure);
             return false;
         }
-        State refusal = put(instance, record);
-        if (refusal == State.SATURATED) {
-            filterRetrier.saturated(instance.no());
+        State limitState = put(instance, record);
+        if (limitState == State.SATURATED) {
+            instanceFilterRetrier.saturated(instance.no());
         }
-        return refusal == null;
+        return limitState == null;
     }
 
     void decided(Decided events) {
@@ -187,7 +187,7 @@ final class EnqueuePlan {
     }
 
     private boolean isBlocked(CachedInstance instance, long entity) {
-        return filterRetrier.blocks(instance.no(), entity)
+        return instanceFilterRetrier.blocks(instance.no(), entity)
                 || (!blocks.isEmpty() && blocks.containsKey(List.of(instance.no(), entity)));
     }
 
@@ -197,12 +197,12 @@ final class EnqueuePlan {
         }
         Predicate<Event> function = functionOf(instance);
         boolean passes = function == null || calls.test(instance, function, record.event());
-        filterRetrier.succeeded(instance.no(), record.entityNo());
+        instanceFilterRetrier.succeeded(instance.no(), record.entityNo());
         return passes;
     }
 
     private void failed(CachedInstance instance, LogRecord record, Throwable failure, long begun) {
-        FilterRetryState filterRetryState = filterRetrier.of(instance.no());
+        FilterRetryState filterRetryState = instanceFilterRetrier.of(instance.no());
         if (filterRetryState.suspectsOutage() && record.position() >= requeuedBelow) {
             int times = filterRetryState.outageBegan();
             lagging.put(
@@ -237,12 +237,12 @@ final class EnqueuePlan {
 
     /** Adds an item if the quota allows, and returns the result of {@link QueueDepthLimiter#reserve}. */
     private @Nullable State put(CachedInstance instance, LogRecord record) {
-        State refusal = queueDepthLimiter.reserve(instance, taken.getOrDefault(instance.no(), 0));
-        if (refusal == null) {
+        State limitState = queueDepthLimiter.reserve(instance, taken.getOrDefault(instance.no(), 0));
+        if (limitState == null) {
             items.add(item(instance, record));
             taken.merge(instance.no(), 1, Integer::sum);
         }
-        return refusal;
+        return limitState;
     }
 
     private static Item item(CachedInstance instance, LogRecord record) {

@@ -73,8 +73,8 @@ final class LaggingInstances {
     }
 
     /** Returns the state of an instance that continues catching up from a position. */
-    static Behind at(Behind one, long position, Subscriptions subscriptions) {
-        CachedInstance instance = subscriptions.find(one.instance());
+    static Behind at(Behind one, long position, IndexedInstanceCache instanceCache) {
+        CachedInstance instance = instanceCache.find(one.instance());
         long change = instance == null ? one.change() : instance.change();
         return new Behind(one.instance(), position, State.CATCHING_UP, change, 0, null);
     }
@@ -104,19 +104,19 @@ final class LaggingInstances {
      * Returns the lagging instances that were removed. An instance newer than all known subscriptions was registered
      * between the two reads. It MUST NOT count as removed, or it would miss everything before the cursor.
      */
-    Set<Long> removed(Subscriptions subscriptions) {
-        long newest = subscriptions.newest();
+    Set<Long> removed(IndexedInstanceCache instanceCache) {
+        long newest = instanceCache.newest();
         return behind.keySet().stream()
-                .filter(one -> one <= newest && subscriptions.find(one) == null)
+                .filter(one -> one <= newest && instanceCache.find(one) == null)
                 .collect(Collectors.toSet());
     }
 
     /** Returns the lagging instances that can proceed now. */
-    List<Behind> due(Subscriptions subscriptions, QueueDepthLimiter queueDepthLimiter, long cursor, long now) {
+    List<Behind> due(IndexedInstanceCache instanceCache, QueueDepthLimiter queueDepthLimiter, long cursor, long now) {
         List<Behind> due = new ArrayList<>();
         List<CachedInstance> full = new ArrayList<>();
         for (Behind one : behind.values()) {
-            CachedInstance instance = subscriptions.find(one.instance());
+            CachedInstance instance = instanceCache.find(one.instance());
             if (instance == null || one.position() > cursor) {
                 continue;
             }

@@ -9,7 +9,7 @@ import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.delivery.BatchPlan;
 import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.delivery.BatchSizer;
-import dev.fanout.internal.delivery.Checkpointer;
+import dev.fanout.internal.delivery.CheckpointBuilder;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.log.CursorStoreAccess;
@@ -56,19 +56,19 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
 
     private static final int FIRST_BATCH = 512;
 
-    private final QueueContext queueContext;
-    private final Subscriptions subscriptions;
+    private final QueueDeliveryFactory deliveryFactory;
+    private final IndexedInstanceCache instanceCache;
     private final ChildFilter childFilter;
     private final CursorState<T> cursorState;
     private final CursorStoreAccess<T> cursorStoreAccess;
     private final Queues queues;
     private final Platform platform;
     private final LaggingInstances laggingInstances;
-    private final FilterRetrier filterRetrier;
+    private final InstanceFilterRetrier instanceFilterRetrier;
     private final QueueDepthLimiter queueDepthLimiter;
     private final BatchSizer batchSizer;
-    private final InstanceReporter reports;
-    private final FilterInvoker calls;
+    private final InstanceProblemReporter reports;
+    private final HangIsolatingFilterInvoker calls;
     private int seenInvalidations = -1;
 
     /** No record at or after this position has been settled, by this owner or an earlier one. */
@@ -81,13 +81,13 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
      *     its own records
      */
     QueueDelivery(
-            QueueContext queueContext,
+            QueueDeliveryFactory deliveryFactory,
             ChildFilter childFilter,
             CursorState<T> cursorState,
             CursorStoreAccess<T> cursorStoreAccess,
             Platform platform) {
-        this.queueContext = queueContext;
-        this.subscriptions = queueContext.subscriptions();
+        this.deliveryFactory = deliveryFactory;
+        this.instanceCache = deliveryFactory.instanceCache();
         this.childFilter = childFilter;
         this.cursorState = cursorState;
         this.cursorStoreAccess = cursorStoreAccess;
@@ -95,19 +95,19 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
         this.platform = platform;
         Backoff backoff = new Backoff(
                 platform,
-                queueContext.settings().retryBackoff(),
-                queueContext.settings().retryBackoffCap());
-        this.laggingInstances = new LaggingInstances(queueContext.settings(), backoff);
-        this.filterRetrier =
-                new FilterRetrier(queueContext, cursorState.partition(), queues.blocks(), backoff, platform);
-        this.batchSizer = new BatchSizer(queueContext.memoryBudget(), FIRST_BATCH);
-        this.queueDepthLimiter = new QueueDepthLimiter(queues, queueContext.partitions());
-        this.reports = new InstanceReporter(
-                queueContext.attachment().child(),
+                deliveryFactory.settings().retryBackoff(),
+                deliveryFactory.settings().retryBackoffCap());
+        this.laggingInstances = new LaggingInstances(deliveryFactory.settings(), backoff);
+        this.instanceFilterRetrier =
+                new InstanceFilterRetrier(deliveryFactory, cursorState.partition(), queues.blocks(), backoff, platform);
+        this.batchSizer = new BatchSizer(deliveryFactory.memoryBudget(), FIRST_BATCH);
+        this.queueDepthLimiter = new QueueDepthLimiter(queues, deliveryFactory.partitions());
+        this.reports = new InstanceProblemReporter(
+                deliveryFactory.attachment().child(),
                 cursorState.partition(),
-                queueContext.listener(),
-                queueContext.warnings());
-        this.calls = new FilterInvoker(queueContext, reports, platform);
+                deliveryFactory.listener(),
+                deliveryFactory.warnings());
+        this.calls = new HangIsolatingFilterInvoker(deliveryFactory, reports, platform);
     }
 
     /** MUST follow reading the events, so that every instance registered before they were published is loaded. */
@@ -115,37 +115,38 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
         // Load the cursor first, so that the state read below is no older. If a crash undoes any of it, the next
         // checkpoint is rejected.
         cursorState.cursor();
-        subscriptions.refresh();
+        instanceCache.refresh();
         if (seenInvalidations != cursorState.invalidations()) {
-            horizon = Math.min(horizon, queues.horizon(queueContext.attachment(), cursorState.partition()));
+            horizon = Math.min(horizon, queues.horizon(deliveryFactory.attachment(), cursorState.partition()));
             seenInvalidations = cursorState.invalidations();
             laggingInstances.invalidate();
-            filterRetrier.invalidate();
+            instanceFilterRetrier.invalidate();
             queueDepthLimiter.clear();
         }
         laggingInstances.read(
-                subscriptions.newest(), () -> queues.behind(queueContext.attachment(), cursorState.partition()));
-        filterRetrier.read();
-        if (subscriptions.unregisteredFunctions().isEmpty()) {
+                instanceCache.newest(), () -> queues.behind(deliveryFactory.attachment(), cursorState.partition()));
+        instanceFilterRetrier.read();
+        if (instanceCache.unregisteredFunctions().isEmpty()) {
             return true;
         }
-        queueContext.unknownFilterHandler().run();
+        deliveryFactory.unknownFilterHandler().run();
         return false;
     }
 
     @Override
-    public List<CallResult> deliver(BatchPlan plan, List<Due> events, Checkpointer checkpointer) {
+    public List<CallResult> deliver(BatchPlan plan, List<Due> events, CheckpointBuilder checkpointBuilder) {
         if (!refresh()) {
-            Outcome later = Outcome.retry(queueContext.settings().reconcileInterval());
+            Outcome later = Outcome.retry(deliveryFactory.settings().reconcileInterval());
             return List.of(new CallResult(events, new DeliveryResult(List.of(later), false)));
         }
-        EnqueuePlan enqueuePlan = new EnqueuePlan(ChildFilter.ALL, filterRetrier, queueDepthLimiter, calls, platform);
+        EnqueuePlan enqueuePlan =
+                new EnqueuePlan(ChildFilter.ALL, instanceFilterRetrier, queueDepthLimiter, calls, platform);
         List<Outcome> outcomes = fanOut(events.stream().map(Due::record).toList(), enqueuePlan);
         DeliveryResult deliveryResult = new DeliveryResult(outcomes, false);
         plan.settle(events, outcomes);
         if (deliveryResult.acknowledged() > 0) {
-            checkpointer.prepare();
-            write(checkpointer, enqueuePlan);
+            checkpointBuilder.prepare();
+            write(checkpointBuilder, enqueuePlan);
         }
         return List.of(new CallResult(events.subList(0, outcomes.size()), deliveryResult));
     }
@@ -165,18 +166,18 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
 
     private Collection<CachedInstance> candidatesAtCursor(LogRecord record, long cursor) {
         horizon = Math.max(horizon, record.position() + 1);
-        return subscriptions.matching(record.event()).stream()
+        return instanceCache.matching(record.event()).stream()
                 .filter(one -> laggingInstances.followsCursor(one, record.position(), cursor))
                 .toList();
     }
 
-    private void write(Checkpointer checkpointer, EnqueuePlan enqueuePlan) {
+    private void write(CheckpointBuilder checkpointBuilder, EnqueuePlan enqueuePlan) {
         List<Item> last = writeAllButLastChunk(enqueuePlan.items());
-        Advance moving = checkpointer.next();
+        Advance moving = checkpointBuilder.next();
         Advance step = moving.enqueueing(new Enqueued(
                 last, enqueuePlan.laggingAtMost(moving.to().position()), Set.of(), enqueuePlan.blocks(), Map.of()));
-        cursorState.writeOnly(step);
-        checkpointer.written(step);
+        cursorState.writeWithoutCaching(step);
+        checkpointBuilder.written(step);
         written(step, enqueuePlan);
     }
 
@@ -192,22 +193,23 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
 
     private void written(Advance step, EnqueuePlan enqueuePlan) {
         laggingInstances.written(step.enqueued(), platform.nanoTime());
-        filterRetrier.written(step.enqueued().blocks());
-        reports.report(enqueuePlan, subscriptions);
-        reports.lost(step.enqueued().lost(), subscriptions);
+        instanceFilterRetrier.written(step.enqueued().blocks());
+        reports.report(enqueuePlan, instanceCache);
+        reports.lost(step.enqueued().lost(), instanceCache);
     }
 
     @Override
     public NextStep runBackgroundWork() {
         if (!refresh()) {
-            return NextStep.after(queueContext.settings().reconcileInterval());
+            return NextStep.after(deliveryFactory.settings().reconcileInterval());
         }
         return catchUp().orSooner(retry()).orSooner(calls.poll());
     }
 
     private NextStep retry() {
-        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetrier, queueDepthLimiter, calls, platform);
-        NextStep nextStep = filterRetrier.retry(enqueuePlan);
+        EnqueuePlan enqueuePlan =
+                new EnqueuePlan(childFilter, instanceFilterRetrier, queueDepthLimiter, calls, platform);
+        NextStep nextStep = instanceFilterRetrier.retry(enqueuePlan);
         writeInPlace(
                 new Enqueued(enqueuePlan.items(), List.of(), Set.of(), enqueuePlan.blocks(), Map.of()), enqueuePlan);
         return nextStep;
@@ -224,16 +226,16 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
     private NextStep catchUp() {
         long now = platform.nanoTime();
         long cursor = cursorState.cursor().position();
-        Map<Long, Behind> due = laggingInstances.due(subscriptions, queueDepthLimiter, cursor, now).stream()
+        Map<Long, Behind> due = laggingInstances.due(instanceCache, queueDepthLimiter, cursor, now).stream()
                 .filter(one -> one.position() < cursor || cursor >= horizon || one.state() != State.CATCHING_UP)
                 .filter(this::canProceed)
                 .collect(Collectors.toMap(Behind::instance, one -> one));
-        Set<Long> gone = laggingInstances.removed(subscriptions);
+        Set<Long> gone = laggingInstances.removed(instanceCache);
         if (due.isEmpty() && gone.isEmpty()) {
             return laggingInstances.nextStep(cursor, now, this::canProceed);
         }
         try {
-            batchSizer.took(catchUp(due, gone, cursor), platform.nanoTime() - now);
+            batchSizer.recordDuration(catchUp(due, gone, cursor), platform.nanoTime() - now);
         } catch (StoreUnavailableException | UnreadableException maybeTooMuch) {
             batchSizer.shrink();
             throw maybeTooMuch;
@@ -242,7 +244,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
     }
 
     private boolean canProceed(Behind behind) {
-        CachedInstance one = subscriptions.find(behind.instance());
+        CachedInstance one = instanceCache.find(behind.instance());
         return one == null || !calls.mustWait(one);
     }
 
@@ -252,11 +254,12 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
      */
     private int catchUp(Map<Long, Behind> due, Set<Long> gone, long cursor) {
         long from = due.values().stream().mapToLong(Behind::position).min().orElse(cursor);
-        List<LogRecord> batch = from == cursor ? List.of() : LogCache.dense(read(from));
+        List<LogRecord> batch = from == cursor ? List.of() : LogCache.contiguousPrefix(read(from));
         long end = batch.isEmpty()
                 ? cursor
                 : Math.min(cursor, batch.get(batch.size() - 1).position() + 1);
-        EnqueuePlan enqueuePlan = new EnqueuePlan(childFilter, filterRetrier, queueDepthLimiter, calls, platform);
+        EnqueuePlan enqueuePlan =
+                new EnqueuePlan(childFilter, instanceFilterRetrier, queueDepthLimiter, calls, platform);
         Map<Long, Gate> gates =
                 cursorState.gates(batch.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
         List<LogRecord> records =
@@ -271,7 +274,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
     }
 
     private List<LogRecord> read(long from) {
-        StreamPartition partition = new StreamPartition(queueContext.attachment().stream(), cursorState.partition());
+        StreamPartition partition = new StreamPartition(deliveryFactory.attachment().stream(), cursorState.partition());
         return cursorStoreAccess
                 .log()
                 .read(partition, from, batchSizer.records(), batchSizer.bytes(), Duration.ZERO)
@@ -285,7 +288,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
     }
 
     private Collection<CachedInstance> candidatesBehind(LogRecord record, Map<Long, Behind> due) {
-        return subscriptions.matching(record.event()).stream()
+        return instanceCache.matching(record.event()).stream()
                 .filter(one -> {
                     Behind at = due.get(one.no());
                     return at != null && at.position() <= record.position();
@@ -305,7 +308,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
             if (end == cursor && cursor >= horizon) {
                 joined.add(one.instance());
             } else {
-                behind.put(one.instance(), LaggingInstances.at(one, end, subscriptions));
+                behind.put(one.instance(), LaggingInstances.at(one, end, instanceCache));
             }
         }
         return new Enqueued(

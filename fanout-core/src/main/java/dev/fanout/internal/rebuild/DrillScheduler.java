@@ -5,12 +5,12 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Inspectable;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.StartRefusedException;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclarationMapper;
-import dev.fanout.internal.topology.DeliveryPath;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.ProjectionCapabilities;
+import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
@@ -26,7 +26,7 @@ import java.time.temporal.ChronoUnit;
  */
 public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry) {
 
-    private static final SafeLogger LOG = SafeLogger.of(DrillScheduler.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(DrillScheduler.class);
     private static final Duration LONGEST = Duration.ofDays(36_500);
     private static final Duration NEVER = ChronoUnit.FOREVER.getDuration();
 
@@ -73,10 +73,10 @@ public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
     private boolean hasCompleteHistory(ChildSpec<T> child) {
         Layout layout = store.leases().survey().layout();
         return layout.attachment(child.name())
-                .filter(attached -> DeliveryPath.to(child, engineConfig, childRegistry, layout)
+                .filter(attached -> UpstreamChain.to(child, engineConfig, childRegistry, layout)
                         .unknown()
                         .isEmpty())
-                .filter(attached -> !store.history().pruned().containsKey(DeliveryPath.rootStream(layout, attached)))
+                .filter(attached -> !store.history().pruned().containsKey(UpstreamChain.rootStream(layout, attached)))
                 .filter(attached ->
                         Upstream.roots(attached, store.attachments().all()).size() == 1)
                 .isPresent();

@@ -2,7 +2,7 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.EntityRef;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Numbered;
@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  */
 public final class GenerationComparison {
 
-    private static final SafeLogger LOG = SafeLogger.of(GenerationComparison.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(GenerationComparison.class);
     private static final int PAGE = 500;
     private static final int MAX_RECHECKS = 10;
     private static final int MAX_LISTED = 20;

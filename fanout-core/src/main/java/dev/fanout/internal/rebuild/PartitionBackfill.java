@@ -44,8 +44,8 @@ public final class PartitionBackfill<T> {
     private final int partition;
     private final History history;
     private final LeaseGuard leaseGuard;
-    private final HistoryReader reader;
-    private final BackfillCursors<T> cursors;
+    private final ResumableHistoryLogAdapter reader;
+    private final BackfillCheckpointAdapter<T> cursors;
     private final LogCache logCache;
     private final CursorWorker<T> worker;
 
@@ -81,14 +81,14 @@ public final class PartitionBackfill<T> {
         this.partition = backfillTarget.partition().partition();
         this.history = store.history();
         this.leaseGuard = cursorContext.leaseGuard();
-        this.reader = new HistoryReader(
+        this.reader = new ResumableHistoryLogAdapter(
                 history,
                 rebuild,
                 partition,
                 backfillTarget.stream(),
                 backfillTarget.own(),
                 backfillCutoff(backfillTarget, store));
-        this.cursors = new BackfillCursors<>(store.cursors(), reader);
+        this.cursors = new BackfillCheckpointAdapter<>(store.cursors(), reader);
         this.logCache = new LogCache(cursorContext.settings());
         this.worker = new CursorWorker<>(
                 lease,

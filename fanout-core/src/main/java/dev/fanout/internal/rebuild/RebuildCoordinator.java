@@ -7,7 +7,7 @@ import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.FencedException;
@@ -17,17 +17,18 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Advances a rebuild through its states and reports its progress, on one node of the cluster. The partitions' owners
- * run the backfill ({@link BackfillWorker}).
+ * run the backfill ({@link BackfillThenCursorWorker}).
  * <p>Each coordinator handles one state: after a change, the reconciler starts a new one with the current layout. A
  * state's action completes before the next state is stored, so a crash in between repeats the action.
  */
 public final class RebuildCoordinator implements Worker {
 
-    private static final SafeLogger LOG = SafeLogger.of(RebuildCoordinator.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(RebuildCoordinator.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /** Gives both generations time to apply events in transit. */
@@ -41,7 +42,7 @@ public final class RebuildCoordinator implements Worker {
     private final History history;
     private final DerivedStore store;
     private final Settings settings;
-    private final Duration longestLease;
+    private final Supplier<Duration> longestLease;
     private final Platform platform;
     private final FanoutListener listener;
     private final LeaseGuard leaseGuard;
@@ -91,7 +92,7 @@ public final class RebuildCoordinator implements Worker {
             History history,
             DerivedStore store,
             Settings settings,
-            Duration longestLease,
+            Supplier<Duration> longestLease,
             Platform platform,
             FanoutListener listener,
             LeaseGuard leaseGuard) {
@@ -179,7 +180,7 @@ public final class RebuildCoordinator implements Worker {
             case DROPPING -> {
                 if (!waited) {
                     waited = true;
-                    return NextStep.after(longestLease);
+                    return NextStep.after(longestLease.get());
                 }
                 if (store.isInUse()) {
                     return NextStep.after(POLL_INTERVAL);

@@ -8,20 +8,20 @@ import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.append.PartitionFunction;
-import dev.fanout.internal.cluster.DrainingLeases;
 import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.cluster.RevokedLeaseTracker;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.runtime.LeaseGuard;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclarationMapper;
-import dev.fanout.internal.topology.DeliveryPath;
 import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.internal.topology.EventsBeforeAttachment;
+import dev.fanout.internal.topology.LazyGenerationProjection;
 import dev.fanout.internal.topology.ProjectionCapabilities;
-import dev.fanout.internal.topology.ProjectionGeneration;
-import dev.fanout.internal.topology.StartPositions;
+import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
@@ -42,9 +42,12 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the store's transaction handle
  */
 public record RebuildWorkerFactory<T>(
-        Store<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry, DrainingLeases drainingLeases) {
+        Store<T> store,
+        EngineConfig<T> engineConfig,
+        ChildRegistry<T> childRegistry,
+        RevokedLeaseTracker revokedLeaseTracker) {
 
-    private static final SafeLogger LOG = SafeLogger.of(RebuildWorkerFactory.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(RebuildWorkerFactory.class);
 
     /** Wraps a partition's cursor in a worker that first runs any pending backfill. */
     public Worker withBackfill(
@@ -55,15 +58,15 @@ public record RebuildWorkerFactory<T>(
             CursorContext cursorContext,
             Supplier<Layout> layout) {
         Attachment attachment = child.attachment();
-        return new BackfillWorker(
+        return new BackfillThenCursorWorker(
                 cursor,
                 () -> layout.get().filling(attachment),
                 rebuild -> {
-                    ProjectionGeneration.openTables(childRuntime.spec());
-                    DeliveryPath deliveryPath =
-                            DeliveryPath.requireComplete(child.spec(), engineConfig, childRegistry, layout.get());
+                    LazyGenerationProjection.openTables(childRuntime.spec());
+                    UpstreamChain upstreamChain =
+                            UpstreamChain.requireComplete(child.spec(), engineConfig, childRegistry, layout.get());
                     return new PartitionBackfill<>(
-                            backfillTarget(lease, child, rebuild, deliveryPath, layout.get()),
+                            backfillTarget(lease, child, rebuild, upstreamChain, layout.get()),
                             store,
                             childRuntime.forBackfill(),
                             cursorContext);
@@ -72,8 +75,8 @@ public record RebuildWorkerFactory<T>(
                     if (attachment.isCopy()) {
                         return shadowCursor(lease, child, childRuntime, cursorContext, layout.get());
                     }
-                    if (ProjectionGeneration.projectionOf(childRuntime.spec())
-                            instanceof ProjectionGeneration<?> generation) {
+                    if (LazyGenerationProjection.projectionOf(childRuntime.spec())
+                            instanceof LazyGenerationProjection<?> generation) {
                         generation.activate(() -> serving(attachment.child()));
                     }
                     return known;
@@ -104,7 +107,7 @@ public record RebuildWorkerFactory<T>(
                 lease,
                 child,
                 rebuild,
-                DeliveryPath.requireComplete(child.spec(), engineConfig, childRegistry, layout),
+                UpstreamChain.requireComplete(child.spec(), engineConfig, childRegistry, layout),
                 layout);
         return PartitionBackfill.shadowCursor(backfillTarget, store, childRuntime, cursorContext);
     }
@@ -113,7 +116,7 @@ public record RebuildWorkerFactory<T>(
             Lease lease,
             Resource.PartitionResource<T> child,
             Rebuilding rebuild,
-            DeliveryPath deliveryPath,
+            UpstreamChain upstreamChain,
             Layout layout) {
         Layout.Stream stream = layout.stream(child.attachment().stream()).orElseThrow();
         int partition = child.partition().partition();
@@ -123,9 +126,9 @@ public record RebuildWorkerFactory<T>(
                 layout.attachment(rebuild.child()).orElseThrow(),
                 child.partition(),
                 rebuild,
-                layout.stream(deliveryPath.root()).orElseThrow().no(),
+                layout.stream(upstreamChain.root()).orElseThrow().no(),
                 entity -> PartitionFunction.partition(entity, stream) == partition,
-                DeliveryPath.upstream(layout, child.attachment()).stream()
+                UpstreamChain.upstream(layout, child.attachment()).stream()
                         .map(parent -> new BackfillCutoff.UpstreamChild(parent, partitions(parent, layout)))
                         .toList());
     }
@@ -144,7 +147,7 @@ public record RebuildWorkerFactory<T>(
                 store.history(),
                 new ProjectionStore(rebuild.spec(), rebuild.rebuild(), layout),
                 engineConfig.settings(),
-                drainingLeases.longestLease(),
+                revokedLeaseTracker::longestLease,
                 store.platform(),
                 engineConfig.listener(),
                 leaseGuard);
@@ -163,11 +166,11 @@ public record RebuildWorkerFactory<T>(
 
         @Override
         public void reset() throws Exception {
-            ChildSpec<T> serving = ProjectionGeneration.of(child, rebuild.generation());
+            ChildSpec<T> serving = LazyGenerationProjection.of(child, rebuild.generation());
             TransactionalProjection<T> table = serving.transactional();
             Projection external = serving.projection();
             if (table != null) {
-                ProjectionGeneration.openTables(serving);
+                LazyGenerationProjection.openTables(serving);
                 store.resetProjection(tx -> {
                     table.reset(tx);
                     return true;
@@ -195,7 +198,7 @@ public record RebuildWorkerFactory<T>(
 
         @Override
         public boolean isInUse() {
-            return drainingLeases.has(child.name());
+            return revokedLeaseTracker.has(child.name());
         }
 
         @Override
@@ -208,7 +211,7 @@ public record RebuildWorkerFactory<T>(
             if (generations != null) {
                 if (serving > dropped) {
                     // If activation has failed on every node, readers still use the old generation.
-                    ProjectionGeneration.activate(generations, () -> serving(child.name()));
+                    LazyGenerationProjection.activate(generations, () -> serving(child.name()));
                 }
                 generations.drop(dropped);
             } else {
@@ -228,7 +231,7 @@ public record RebuildWorkerFactory<T>(
             Attachment generation = layout.attachment(Attachment.copyOf(child.name(), rebuild.generation()))
                     .orElseThrow();
             int partitions = layout.stream(serving.stream()).orElseThrow().partitions();
-            long older = StartPositions.lacksUpTo(store, layout, serving);
+            long older = EventsBeforeAttachment.lacksUpTo(store, layout, serving);
             return new GenerationComparison(
                     store, serving, generation, partitions, older, rebuild.lastEntity(), generations::read);
         }

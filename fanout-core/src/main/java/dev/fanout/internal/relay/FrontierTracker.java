@@ -72,20 +72,20 @@ final class FrontierTracker {
             }
             open = without(open, placed);
         }
-        long shown = full ? placed.get(placed.size() - 1).id() : Long.MAX_VALUE;
-        gaps = merged(stillOpen(open, publication, shown));
+        long visibleUpTo = full ? placed.get(placed.size() - 1).id() : Long.MAX_VALUE;
+        gaps = merged(stillOpen(open, publication, visibleUpTo));
     }
 
-    private static List<Gap> stillOpen(List<Gap> open, Publication publication, long shown) {
-        List<Gap> still = new ArrayList<>(open.size());
+    private static List<Gap> stillOpen(List<Gap> open, Publication publication, long visibleUpTo) {
+        List<Gap> remaining = new ArrayList<>(open.size());
         for (Gap gap : open) {
             long since = gap.since == UNKNOWN && !publication.placed().isEmpty() ? publication.next() : gap.since;
             boolean ended = since != UNKNOWN && since <= publication.running();
-            if (!ended || gap.to > shown) {
-                still.add(new Gap(gap.from, gap.to, since));
+            if (!ended || gap.to > visibleUpTo) {
+                remaining.add(new Gap(gap.from, gap.to, since));
             }
         }
-        return still;
+        return remaining;
     }
 
     /** Cuts published ids out of ranges; both are ascending, so one pass is enough. */
@@ -112,17 +112,17 @@ final class FrontierTracker {
     }
 
     private List<Gap> merged(List<Gap> gaps) {
-        List<Gap> fewer = gaps;
-        while (fewer.size() > maxRanges) {
-            List<Gap> half = new ArrayList<>(fewer.size() / 2 + 1);
-            for (int i = 0; i < fewer.size(); i += 2) {
-                Gap left = fewer.get(i);
-                Gap right = fewer.get(Math.min(i + 1, fewer.size() - 1));
+        List<Gap> reduced = gaps;
+        while (reduced.size() > maxRanges) {
+            List<Gap> half = new ArrayList<>(reduced.size() / 2 + 1);
+            for (int i = 0; i < reduced.size(); i += 2) {
+                Gap left = reduced.get(i);
+                Gap right = reduced.get(Math.min(i + 1, reduced.size() - 1));
                 half.add(new Gap(left.from, right.to, Math.max(left.since, right.since)));
             }
-            fewer = half;
+            reduced = half;
         }
-        return fewer;
+        return reduced;
     }
 
     /** Describes the mark, the gaps and the transaction bound of each gap. */

@@ -137,28 +137,28 @@ final class PollScheduler {
     }
 
     /** Schedules the next poll after an empty one. {@code hinted} is true while a local commit is expected. */
-    NextStep afterEmptyPoll(Publication publication, long now, boolean hinted) {
+    NextStep afterEmptyPoll(Publication publication, long now, boolean commitExpected) {
         emptyPolls++;
         return switch (pollState) {
-            case AWAKE -> awake(now, hinted);
-            case DROWSY -> drowsy(publication, hinted);
-            case ASLEEP -> NextStep.after(hinted ? HINT_POLL : settings.pollInterval());
+            case AWAKE -> awake(now, commitExpected);
+            case DROWSY -> drowsy(publication, commitExpected);
+            case ASLEEP -> NextStep.after(commitExpected ? HINT_POLL : settings.pollInterval());
         };
     }
 
-    private NextStep awake(long now, boolean hinted) {
+    private NextStep awake(long now, boolean commitExpected) {
         boolean held = wakes.hold(lane);
         if (held && !isRecent(lastBusy, now)) {
-            OptionalLong drawn = wakes.letGo(lane);
-            if (drawn.isPresent()) {
-                horizon = drawn.getAsLong();
+            OptionalLong newHorizon = wakes.letGo(lane);
+            if (newHorizon.isPresent()) {
+                horizon = newHorizon.getAsLong();
                 pollState = PollState.DROWSY;
                 emptyPolls = 0;
                 notificationMissed = false;
                 return NextStep.NOW;
             }
         }
-        if (hinted) {
+        if (commitExpected) {
             return NextStep.after(HINT_POLL);
         }
         return isRecent(lastRows, now) ? pause() : backOff();
@@ -173,12 +173,12 @@ final class PollScheduler {
         return NextStep.after(min(Duration.ofNanos(PAUSE_FACTOR * load.cost()), longest));
     }
 
-    private NextStep drowsy(Publication publication, boolean hinted) {
+    private NextStep drowsy(Publication publication, boolean commitExpected) {
         if (publication.running() >= horizon) {
             pollState = PollState.ASLEEP;
-            return NextStep.after(hinted ? HINT_POLL : settings.pollInterval());
+            return NextStep.after(commitExpected ? HINT_POLL : settings.pollInterval());
         }
-        return hinted ? NextStep.after(HINT_POLL) : backOff();
+        return commitExpected ? NextStep.after(HINT_POLL) : backOff();
     }
 
     private NextStep backOff() {

@@ -8,7 +8,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
@@ -55,7 +55,7 @@ public final class RelayWorker implements Worker {
 
     private static final long NO_SIGNAL = Long.MIN_VALUE;
 
-    private static final SafeLogger LOG = SafeLogger.of(RelayWorker.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(RelayWorker.class);
 
     /** The idle time after which the frontier is stored in a transaction of its own. */
     private static final Duration QUIET = Duration.ofMillis(100);
@@ -78,14 +78,14 @@ public final class RelayWorker implements Worker {
     private final Platform platform;
     private final FanoutListener listener;
     private final LeaseGuard leaseGuard;
-    private final BooleanSupplier othersListen;
+    private final BooleanSupplier otherNodesAlive;
 
     /** The highest transaction id signalled since the last step began. */
     private final AtomicLong signalled = new AtomicLong(NO_SIGNAL);
 
     private volatile WakeSource lastSource = WakeSource.POLL;
-    private final AtomicLong hintedUntil;
-    private final AtomicBoolean hintPending = new AtomicBoolean();
+    private final AtomicLong commitExpectedUntil;
+    private final AtomicBoolean commitPollScheduled = new AtomicBoolean();
     private volatile boolean busy;
     private volatile boolean appendsNotify;
 
@@ -124,7 +124,7 @@ public final class RelayWorker implements Worker {
     /**
      * Creates the relay of a lane.
      *
-     * @param othersListen whether other nodes may be waiting for records
+     * @param otherNodesAlive whether other nodes may be waiting for records
      */
     public RelayWorker(
             Lease lease,
@@ -136,7 +136,7 @@ public final class RelayWorker implements Worker {
             Platform platform,
             FanoutListener listener,
             LeaseGuard leaseGuard,
-            BooleanSupplier othersListen) {
+            BooleanSupplier otherNodesAlive) {
         this.lease = lease;
         this.lane = lane;
         this.outbox = outbox;
@@ -146,8 +146,8 @@ public final class RelayWorker implements Worker {
         this.platform = platform;
         this.listener = listener;
         this.leaseGuard = leaseGuard;
-        this.othersListen = othersListen;
-        this.hintedUntil = new AtomicLong(platform.nanoTime());
+        this.otherNodesAlive = otherNodesAlive;
+        this.commitExpectedUntil = new AtomicLong(platform.nanoTime());
     }
 
     @Override
@@ -163,7 +163,7 @@ public final class RelayWorker implements Worker {
      */
     public boolean notified(WakeSource source, long transaction) {
         if (source == WakeSource.LOCAL) {
-            hintedUntil.set(platform.nanoTime());
+            commitExpectedUntil.set(platform.nanoTime());
         }
         lastSource = source;
         signalled.accumulateAndGet(transaction, Math::max);
@@ -177,17 +177,17 @@ public final class RelayWorker implements Worker {
      * @param listening whether this node receives notifications
      * @return the delay until the next step; empty if none is needed or one is already scheduled
      */
-    public Optional<Duration> hinted(boolean listening) {
+    public Optional<Duration> expectCommit(boolean listening) {
         if (busy || (listening && appendsNotify)) {
             return Optional.empty();
         }
-        hintedUntil.set(platform.nanoTime() + PollScheduler.HINT_DURATION.toNanos());
-        return hintPending.getAndSet(true) ? Optional.empty() : Optional.of(PollScheduler.HINT_POLL);
+        commitExpectedUntil.set(platform.nanoTime() + PollScheduler.HINT_DURATION.toNanos());
+        return commitPollScheduled.getAndSet(true) ? Optional.empty() : Optional.of(PollScheduler.HINT_POLL);
     }
 
     @Override
     public NextStep step() {
-        hintPending.set(false);
+        commitPollScheduled.set(false);
         if (!leaseGuard.holds(lease)) {
             return NextStep.idleFor(settings.reconcileInterval());
         }
@@ -197,7 +197,7 @@ public final class RelayWorker implements Worker {
             listener.fenced(lease.resource());
             leaseGuard.lost(lease);
             return NextStep.ON_SIGNAL;
-        } catch (ForgottenException forgotten) {
+        } catch (ForgottenException stateMismatch) {
             listener.reloaded(lease.resource());
             cachedState = null;
             logCache.clear();
@@ -220,7 +220,7 @@ public final class RelayWorker implements Worker {
     private NextStep withoutEvents(Throwable cause) {
         cachedState = null;
         logCache.clear();
-        logCache.allGrown();
+        logCache.onAllLogsAdvanced();
         if (skipReadBack) {
             busy = false;
             throw new FanoutException("lane " + lane + " can't be published, even without reading events back", cause);
@@ -246,7 +246,7 @@ public final class RelayWorker implements Worker {
         long transaction = signalled.getAndSet(NO_SIGNAL);
         // A crash may reuse transaction ids. The listener then reconnects, and the poll that follows resets the bound.
         WakeSource notifiedBy = transaction >= state.publishedBelow ? lastSource : null;
-        if (notifiedBy == null && !isHinted() && begun - state.nextPoll < 0) {
+        if (notifiedBy == null && !isCommitExpected() && begun - state.nextPoll < 0) {
             return NextStep.idleFor(Duration.ofNanos(state.nextPoll - begun));
         }
         state.nextPoll = begun;
@@ -289,7 +289,7 @@ public final class RelayWorker implements Worker {
             scheduler.missedNotification();
         }
         NextStep nextStep = rows == 0
-                ? scheduler.afterEmptyPoll(publication, now, isHinted())
+                ? scheduler.afterEmptyPoll(publication, now, isCommitExpected())
                 : scheduler.afterRows(rows, full, begun, now);
         state.nextPoll = now + nextStep.nanos();
         appendsNotify = scheduler.appendsNotify();
@@ -325,17 +325,18 @@ public final class RelayWorker implements Worker {
     private void afterFailure() {
         if (skipReadBack) {
             skipReadBack = false;
-            logCache.allGrown();
+            logCache.onAllLogsAdvanced();
         }
     }
 
     private WakeSource inferWakeSource(CachedState state, long now) {
-        boolean undisturbed = now - state.lastPoll >= settings.pollInterval().toNanos();
-        return undisturbed ? WakeSource.BACKSTOP : isHinted() ? WakeSource.LOCAL : WakeSource.POLL;
+        boolean pollIntervalElapsed =
+                now - state.lastPoll >= settings.pollInterval().toNanos();
+        return pollIntervalElapsed ? WakeSource.BACKSTOP : isCommitExpected() ? WakeSource.LOCAL : WakeSource.POLL;
     }
 
-    private boolean isHinted() {
-        return platform.nanoTime() - hintedUntil.get() < 0;
+    private boolean isCommitExpected() {
+        return platform.nanoTime() - commitExpectedUntil.get() < 0;
     }
 
     private Outbox.Request request(CachedState state, boolean full, boolean expected) {
@@ -349,7 +350,7 @@ public final class RelayWorker implements Worker {
                 settings.slabBytes(),
                 !skipReadBack && logCache.isWanted(state.tails),
                 state.tails,
-                othersListen.getAsBoolean());
+                otherNodesAlive.getAsBoolean());
     }
 
     private void cachePublished(CachedState state, List<Placed> placed) {

@@ -4,7 +4,7 @@ package dev.fanout.internal.retention;
 import dev.fanout.Settings;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.SafeLogger;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.Layout;
@@ -33,7 +33,7 @@ import java.util.function.Supplier;
  */
 public final class RetentionWorker implements Worker {
 
-    private static final SafeLogger LOG = SafeLogger.of(RetentionWorker.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(RetentionWorker.class);
 
     private final Lease lease;
     private final Retention retention;

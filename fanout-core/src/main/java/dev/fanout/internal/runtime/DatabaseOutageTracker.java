@@ -22,7 +22,7 @@ import java.util.Set;
  */
 public final class DatabaseOutageTracker {
 
-    private static final SafeLogger LOG = SafeLogger.of(DatabaseOutageTracker.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(DatabaseOutageTracker.class);
 
     /** How long warnings are suppressed after recovery has been logged. */
     private static final Duration QUIET_PERIOD = Duration.ofSeconds(5);

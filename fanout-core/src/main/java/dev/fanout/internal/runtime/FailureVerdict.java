@@ -13,7 +13,7 @@ import dev.fanout.Outcome;
  * <ul>
  *   <li>{@code RetryTracker}, for a child. Evidence is any successful call, in any partition on this node, that began
  *       after the event's first failure. The first failure always counts. After {@code undecidedFor} it parks up to 8
- *       failing entities at once; if there are several, none may show {@link OutageSigns}.
+ *       failing entities at once; if there are several, none may show {@link OutageExceptionClassifier}.
  *   <li>{@code FilterRetryState}, for an instance's filter function. It uses a {@code RetryTracker} per instance and
  *       partition, but never parks on the first failure, and applies {@code undecidedFor} only to a single entity.
  *   <li>{@code FailureClassifier}, for a consumer. The store keeps the count, because items move between consumers. Each

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WarningThrottle {
 
-    private static final SafeLogger LOG = SafeLogger.of(WarningThrottle.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(WarningThrottle.class);
     private static final int PER_WINDOW = 3;
     private static final long WINDOW = Duration.ofMinutes(1).toNanos();
 
@@ -39,7 +39,7 @@ public final class WarningThrottle {
      *
      * @param kind what happened and to which child, as the summary states it: "child=search parked an entity"
      */
-    public void warn(SafeLogger log, String kind, String format, @Nullable Object... arguments) {
+    public void warn(SanitizingLogger log, String kind, String format, @Nullable Object... arguments) {
         if (admits(kind)) {
             log.warn(format, arguments);
         } else {

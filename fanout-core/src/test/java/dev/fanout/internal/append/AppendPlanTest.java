@@ -41,14 +41,14 @@ class AppendPlanTest {
                     new Layout.Stream(12, "everything", Set.of("asset", "order"), 1, 0),
                     new Layout.Stream(13, "audit", Set.of(), 1, 2)),
             List.of());
-    private final Routes routes = Routes.of(declared, layout);
+    private final AppendRoutingTable routingTable = AppendRoutingTable.of(declared, layout);
 
     @Test
     void an_append_goes_to_the_streams_that_carry_its_type() {
         Append append = Append.to("asset", "1").event("asset.made", null);
 
-        assertThat(routes.of(append).names()).containsExactlyInAnyOrder("assets", "everything");
-        assertThat(routes.of(append).routes(append.entity()))
+        assertThat(routingTable.of(append).names()).containsExactlyInAnyOrder("assets", "everything");
+        assertThat(routingTable.of(append).routes(append.entity()))
                 .containsExactly(
                         new Route(0, 11, PartitionFunction.partition(EntityRef.of("asset", "1"), 4)),
                         new Route(0, 12, 0));
@@ -58,15 +58,17 @@ class AppendPlanTest {
     void streams_that_are_named_replace_those_of_the_type() {
         Append append = Append.to("asset", "1").event("asset.made", null).publish("audit");
 
-        assertThat(routes.of(append).routes(append.entity())).containsExactly(new Route(2, 13, 0));
+        assertThat(routingTable.of(append).routes(append.entity())).containsExactly(new Route(2, 13, 0));
     }
 
     @Test
     void history_only_goes_nowhere_on_purpose() {
-        assertThat(routes.of(Append.to("person", "1").event("made", null).historyOnly())
+        assertThat(routingTable
+                        .of(Append.to("person", "1").event("made", null).historyOnly())
                         .streams())
                 .isEmpty();
-        assertThat(routes.of(Append.to("asset", "1").event("made", null).historyOnly())
+        assertThat(routingTable
+                        .of(Append.to("asset", "1").event("made", null).historyOnly())
                         .streams())
                 .isEmpty();
     }
@@ -170,7 +172,7 @@ class AppendPlanTest {
     @Test
     void bytes_are_counted_as_utf_8() {
         for (String text : List.of("", "a", "é", "☃", "😀", "a☃😀é\n")) {
-            assertThat(Utf8.length(text)).isEqualTo(text.getBytes(StandardCharsets.UTF_8).length);
+            assertThat(Utf8Length.length(text)).isEqualTo(text.getBytes(StandardCharsets.UTF_8).length);
         }
     }
 
@@ -244,18 +246,18 @@ class AppendPlanTest {
 
     @Test
     void a_stream_stored_otherwise_than_declared_is_refused_with_both_values() {
-        assertThatThrownBy(() -> Routes.of(
+        assertThatThrownBy(() -> AppendRoutingTable.of(
                         List.of(StreamSpec.named("assets").entities("asset").partitions(8)), layout))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("'assets'", "stored with 4", "declared with 8");
-        assertThatThrownBy(() -> Routes.of(
+        assertThatThrownBy(() -> AppendRoutingTable.of(
                         List.of(StreamSpec.named("assets")
                                 .entities("asset", "pump")
                                 .partitions(4)),
                         layout))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("[asset]", "[asset, pump]");
-        assertThatThrownBy(() -> Routes.of(List.of(StreamSpec.named("new")), layout))
+        assertThatThrownBy(() -> AppendRoutingTable.of(List.of(StreamSpec.named("new")), layout))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContaining("'new' is not stored yet");
     }
@@ -269,7 +271,7 @@ class AppendPlanTest {
     private AppendPlan plan(Append... batch) {
         return AppendPlan.of(
                 List.of(batch),
-                routes,
+                routingTable,
                 new Jackson3Codec(),
                 Settings.defaults().payloadBytes(LIMIT),
                 new TestPlatform());

@@ -13,11 +13,11 @@ import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.cursor.ListedStore.ListedCursors;
 import dev.fanout.internal.cursor.ListedStore.ListedLog;
 import dev.fanout.internal.delivery.ChildHealth;
-import dev.fanout.internal.lag.RecentFailures;
+import dev.fanout.internal.lag.PartitionFailureBuffer;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
-import dev.fanout.internal.log.RecordSource;
+import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.LeaseGuard;
@@ -111,7 +111,7 @@ class CursorWorkerTest {
 
         for (int i = 0; i < 40; i++) {
             log.add(1);
-            logCache.allGrown();
+            logCache.onAllLogsAdvanced();
             platform.pass(Duration.ofMillis(100));
         }
         assertThat(delivered).hasSize(1);
@@ -138,7 +138,7 @@ class CursorWorkerTest {
         start();
 
         platform.pass(Duration.ofMinutes(4));
-        logCache.allGrown();
+        logCache.onAllLogsAdvanced();
         platform.settle();
         assertThat(delivered).hasSize(1);
         answer = Outcome.applied();
@@ -211,7 +211,7 @@ class CursorWorkerTest {
         ledger.stored = new Cursor(1, 1, new Counts(1, 0, 0, 0, 0, 0, 0));
         ledger.gates.put(1L, 1L);
         log.add(1);
-        logCache.allGrown();
+        logCache.onAllLogsAdvanced();
         platform.settle();
 
         assertThat(told).contains("reloaded");
@@ -225,7 +225,7 @@ class CursorWorkerTest {
         logCache.published(AT, 0, List.of());
         log.add(1);
         log.down = true;
-        logCache.allGrown();
+        logCache.onAllLogsAdvanced();
         platform.settle();
         log.down = false;
         platform.pass(Duration.ofSeconds(1));
@@ -242,7 +242,7 @@ class CursorWorkerTest {
 
         for (int i = 0; i < 19; i++) {
             log.add(1);
-            logCache.allGrown();
+            logCache.onAllLogsAdvanced();
             platform.pass(Duration.ofSeconds(1));
         }
         assertThat(log.reads).isEqualTo(1);
@@ -296,7 +296,7 @@ class CursorWorkerTest {
                 LEASE,
                 new Attachment(1, "search", "PLAIN", 1, "e", false, delay),
                 AT,
-                new CursorStoreAccess<>(store.log(), store.cursors(), store.parked(), null, null, RecordSource.LOG),
+                new CursorStoreAccess<>(store.log(), store.cursors(), store.parked(), null, null, RecordSourceKind.LOG),
                 new ChildRuntime<>(
                         ChildSpec.<Object>named("search").of("assets").projection(projection),
                         ChildFilter.ALL,
@@ -312,7 +312,7 @@ class CursorWorkerTest {
                         listener,
                         new Owner(),
                         new WaiterRegistry(),
-                        new RecentFailures(new WarningThrottle(platform::nanoTime)),
+                        new PartitionFailureBuffer(new WarningThrottle(platform::nanoTime)),
                         (child, why) -> {},
                         platform),
                 () -> activity[0].signal());

@@ -46,7 +46,7 @@ class BatchSizerTest {
 
     @Test
     void a_single_event_at_the_tail_of_such_a_store_does_not_make_it_slow_for_ever() {
-        batchSizer.took(1, millis(1_050));
+        batchSizer.recordDuration(1, millis(1_050));
         steps(20, count -> millis(1_050));
 
         assertThat(batchSizer.records()).isEqualTo(MOST);
@@ -72,7 +72,7 @@ class BatchSizerTest {
 
     private void steps(int number, IntToLongFunction nanos) {
         for (int i = 0; i < number; i++) {
-            batchSizer.took(batchSizer.records(), nanos.applyAsLong(batchSizer.records()));
+            batchSizer.recordDuration(batchSizer.records(), nanos.applyAsLong(batchSizer.records()));
         }
     }
 

@@ -21,7 +21,7 @@ class DeliveryResultTest {
     void an_event_without_an_outcome_is_a_failure_that_says_what_to_do() {
         DeliveryResult one = DeliveryResult.of(TWO, List.of(Outcome.applied()));
         assertThat(one.acknowledged()).isEqualTo(1);
-        assertThat(one.refusal())
+        assertThat(one.failure())
                 .isInstanceOfSatisfying(
                         Outcome.Failed.class,
                         failed -> assertThat(failed.cause())

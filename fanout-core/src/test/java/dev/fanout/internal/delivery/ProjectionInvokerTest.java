@@ -10,7 +10,7 @@ import dev.fanout.Outcome;
 import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.cursor.CursorReporter;
 import dev.fanout.internal.cursor.Records;
-import dev.fanout.internal.lag.RecentFailures;
+import dev.fanout.internal.lag.PartitionFailureBuffer;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.topology.ChildFilter;
@@ -46,7 +46,7 @@ class ProjectionInvokerTest {
                 0,
                 new Listener(),
                 new WaiterRegistry(),
-                new RecentFailures(new WarningThrottle(platform::nanoTime)),
+                new PartitionFailureBuffer(new WarningThrottle(platform::nanoTime)),
                 (child, why) -> {});
     }
 
@@ -78,7 +78,7 @@ class ProjectionInvokerTest {
         });
         platform.pass(TIMEOUT.multipliedBy(10));
 
-        assertThat(deliveryResult.refusal())
+        assertThat(deliveryResult.failure())
                 .isInstanceOfSatisfying(
                         Outcome.Failed.class,
                         failed -> assertThat(failed.cause())
@@ -123,7 +123,7 @@ class ProjectionInvokerTest {
 
     @Test
     void a_filter_has_as_long_for_each_event_as_a_projection_for_a_call() {
-        FilterRunner.FilterResult filterResult = sift(event -> {
+        ChildFilterRunner.FilterResult filterResult = sift(event -> {
             platform.pass(TIMEOUT.minusNanos(1));
             return nth(event) != 2;
         });
@@ -135,7 +135,7 @@ class ProjectionInvokerTest {
 
     @Test
     void a_filter_that_hangs_has_failed_for_its_event_and_those_behind_it_are_left_to_the_next_slab() {
-        FilterRunner.FilterResult filterResult = sift(event -> {
+        ChildFilterRunner.FilterResult filterResult = sift(event -> {
             if (nth(event) == 1) {
                 platform.pass(TIMEOUT);
                 return !Thread.interrupted();
@@ -147,7 +147,7 @@ class ProjectionInvokerTest {
         assertThat(filterResult.examined()).isEqualTo(records.subList(0, 2));
         assertThat(filterResult.failures()).singleElement().satisfies(failed -> {
             assertThat(failed.record()).isEqualTo(records.get(1));
-            assertThat(((Outcome.Failed) failed.refusal()).cause()).isInstanceOf(HandlerTimeoutException.class);
+            assertThat(((Outcome.Failed) failed.outcome()).cause()).isInstanceOf(HandlerTimeoutException.class);
         });
     }
 
@@ -165,7 +165,7 @@ class ProjectionInvokerTest {
 
     @Test
     void whatever_a_filter_throws_it_has_failed_for_that_event_alone() {
-        FilterRunner.FilterResult filterResult = sift(event -> {
+        ChildFilterRunner.FilterResult filterResult = sift(event -> {
             if (nth(event) == 0) {
                 throw new StackOverflowError("of user code");
             }
@@ -178,13 +178,13 @@ class ProjectionInvokerTest {
 
         assertThat(filterResult.examined()).hasSize(4);
         assertThat(filterResult.failures())
-                .extracting(FilterRunner.FilterFailure::index)
+                .extracting(ChildFilterRunner.FilterFailure::index)
                 .containsExactly(0, 2);
         assertThat(settled).containsOnlyKeys(1L, 3L);
     }
 
-    private FilterRunner.FilterResult sift(Predicate<Event> function) {
-        return new FilterRunner(new ChildFilter(null, function), () -> ChildFilter.ALL, projectionInvoker, false)
+    private ChildFilterRunner.FilterResult sift(Predicate<Event> function) {
+        return new ChildFilterRunner(new ChildFilter(null, function), () -> ChildFilter.ALL, projectionInvoker, false)
                 .filter(records, settled, Set.of());
     }
 

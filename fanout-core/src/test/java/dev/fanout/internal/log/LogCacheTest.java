@@ -122,7 +122,7 @@ class LogCacheTest {
             await(answer);
             return List.of();
         }));
-        logCache.grown(AT, 1);
+        logCache.onLogAdvanced(AT, 1);
         Future<List<LogRecord>> after = whenItWaits(() -> logCache.read(AT, 0, 10, () -> log(0, 1)));
         answer.countDown();
 
@@ -199,11 +199,11 @@ class LogCacheTest {
         assertThat(logCache.read(AT, 7, 10, this::none)).isEmpty();
         assertThat(reads).isOne();
 
-        logCache.grown(AT, 7);
+        logCache.onLogAdvanced(AT, 7);
         assertThat(logCache.read(AT, 7, 10, this::none)).isEmpty();
         assertThat(reads).isOne();
 
-        logCache.grown(AT, 9);
+        logCache.onLogAdvanced(AT, 9);
         assertThat(logCache.read(AT, 7, 10, () -> log(7, 9))).hasSize(2);
         assertThat(reads).isEqualTo(2);
     }
@@ -212,7 +212,7 @@ class LogCacheTest {
     void growth_during_a_read_that_found_the_end_is_not_forgotten() {
         assertThat(logCache.read(AT, 7, 10, () -> {
                     List<LogRecord> before = none();
-                    logCache.grown(AT, 8);
+                    logCache.onLogAdvanced(AT, 8);
                     return before;
                 }))
                 .isEmpty();
@@ -228,11 +228,11 @@ class LogCacheTest {
         logCache.add(there);
 
         publish(0, 1);
-        logCache.grown(AT, 3);
-        logCache.grown(ELSEWHERE, 5);
-        logCache.allGrown();
+        logCache.onLogAdvanced(AT, 3);
+        logCache.onLogAdvanced(ELSEWHERE, 5);
+        logCache.onAllLogsAdvanced();
         logCache.remove(here);
-        logCache.allGrown();
+        logCache.onAllLogsAdvanced();
 
         assertThat(here.told).isEqualTo(3);
         assertThat(there.told).isEqualTo(2);
@@ -359,7 +359,7 @@ class LogCacheTest {
         }
 
         @Override
-        public void grown() {
+        public void onLogAdvanced() {
             told++;
         }
     }

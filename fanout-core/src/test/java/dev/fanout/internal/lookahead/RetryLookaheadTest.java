@@ -11,7 +11,7 @@ import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
-import dev.fanout.internal.log.RecordSource;
+import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
@@ -36,7 +36,8 @@ class RetryLookaheadTest {
             new PartitionReader(
                     AT,
                     SEARCH,
-                    new CursorStoreAccess<>(store.log, store.cursors(), store.parked(), null, null, RecordSource.LOG),
+                    new CursorStoreAccess<>(
+                            store.log, store.cursors(), store.parked(), null, null, RecordSourceKind.LOG),
                     new LogCache(settings)),
             settings,
             new MemoryBudget(settings));

@@ -15,7 +15,7 @@ import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.PartitionReader;
-import dev.fanout.internal.log.RecordSource;
+import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
@@ -42,7 +42,7 @@ class TenantLookaheadTest {
             new PartitionReader(
                     AT,
                     SEARCH,
-                    new CursorStoreAccess<>(log, store.cursors(), store.parked(), null, null, RecordSource.LOG),
+                    new CursorStoreAccess<>(log, store.cursors(), store.parked(), null, null, RecordSourceKind.LOG),
                     logCache),
             settings,
             new MemoryBudget(settings),
@@ -67,7 +67,7 @@ class TenantLookaheadTest {
                     false);
             log.records.add(new LogRecord(position, Instant.EPOCH, tenant, size, event));
         }
-        logCache.grown(AT, log.records.size());
+        logCache.onLogAdvanced(AT, log.records.size());
     }
 
     private List<Long> behind(long cursor, long end, Map<Long, Disposition> settled) {

@@ -146,7 +146,7 @@ class ThrowablesTest {
         ByteArrayOutputStream log = new ByteArrayOutputStream();
         System.setErr(new PrintStream(log, true, UTF_8));
         try {
-            SafeLogger.of(ThrowablesTest.class).warn(format, arguments);
+            SanitizingLogger.of(ThrowablesTest.class).warn(format, arguments);
         } finally {
             System.setErr(before);
         }

@@ -46,9 +46,9 @@ final class AppendBatchCall {
             TextColumns texts = new TextColumns(tx, call, large);
             bindAppends(tx, call, texts, batch);
             bindEvents(tx, call, texts, flatten(batch, EntityAppend::events));
-            List<Numbered<Route>> routes = flatten(batch, AppendCall::routes);
+            List<Numbered<Route>> routes = flatten(batch, SingleEntityAppendCall::routes);
             bindRoutes(tx, call, routes);
-            AppendCall.bindWakes(
+            SingleEntityAppendCall.bindWakes(
                     call,
                     18,
                     storeContext,
@@ -122,7 +122,7 @@ final class AppendBatchCall {
         texts.bind(3, batch, append -> append.entity().id());
         bind(tx, call, 4, "bigint", batch, append -> boxed(append.expecting()));
         bind(tx, call, 5, "bigint", batch, append -> boxed(append.sourceVersion()));
-        texts.bind(6, batch, AppendCall::state);
+        texts.bind(6, batch, SingleEntityAppendCall::state);
         texts.bind(7, batch, append -> append.key().orElse(null));
     }
 
@@ -162,7 +162,7 @@ final class AppendBatchCall {
         Result[] results = new Result[batch.size()];
         while (rows.next()) {
             int nth = rows.getInt("nth") - 1;
-            results[nth] = AppendCall.readResult(batch.get(nth), rows);
+            results[nth] = SingleEntityAppendCall.readResult(batch.get(nth), rows);
         }
         return List.copyOf(Arrays.asList(results));
     }

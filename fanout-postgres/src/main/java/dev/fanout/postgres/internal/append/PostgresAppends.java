@@ -35,13 +35,13 @@ public final class PostgresAppends implements Appends<Connection> {
 
     private final StoreContext storeContext;
     private final LayoutRegistry layoutRegistry;
-    private final AppendCall single;
+    private final SingleEntityAppendCall single;
     private final AppendBatchCall batchCall;
 
     public PostgresAppends(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.layoutRegistry = new LayoutRegistry(storeContext.statements());
-        this.single = new AppendCall(storeContext);
+        this.single = new SingleEntityAppendCall(storeContext);
         this.batchCall = new AppendBatchCall(storeContext);
     }
 
@@ -171,6 +171,6 @@ public final class PostgresAppends implements Appends<Connection> {
 
     @Override
     public <R> R inTransaction(Work<Connection, R> work) throws Exception {
-        return storeContext.sessions().applicationTransaction("running a transaction", work);
+        return storeContext.connectionRunner().applicationTransaction("running a transaction", work);
     }
 }

@@ -2,7 +2,7 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.postgres.internal.jdbc.DedicatedConnection;
-import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -32,10 +32,10 @@ final class Heartbeat implements AutoCloseable {
     }
 
     /** Runs a statement on the heartbeat's connection. It may be run twice. */
-    <R> R run(String what, Sessions.Step<R, RuntimeException> step) {
+    <R> R run(String what, PooledConnectionRunner.Step<R, RuntimeException> step) {
         return storeContext.direct().available()
                 ? dedicated.run(what, step)
-                : storeContext.sessions().autocommit(what, step);
+                : storeContext.connectionRunner().autocommit(what, step);
     }
 
     private boolean beat(Connection connection, long node) throws SQLException {

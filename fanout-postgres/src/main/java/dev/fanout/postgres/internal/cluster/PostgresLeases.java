@@ -2,7 +2,7 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.FanoutException;
-import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
@@ -38,20 +38,20 @@ import java.util.Set;
 public final class PostgresLeases implements Leases, AutoCloseable {
 
     private final StoreContext storeContext;
-    private final Sessions sessions;
+    private final PooledConnectionRunner connectionRunner;
     private final Statements statements;
     private final Heartbeat heartbeat;
 
     public PostgresLeases(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.sessions = storeContext.sessions();
+        this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();
         this.heartbeat = new Heartbeat(storeContext);
     }
 
     @Override
     public long join(String name, Duration leaseLength, Set<String> children) {
-        return sessions.autocommit("joining as a node", connection -> {
+        return connectionRunner.autocommit("joining as a node", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/join-node"))) {
                 Array names = connection.createArrayOf("text", children.toArray());
                 statement.setString(1, name);
@@ -83,7 +83,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
 
     @Override
     public Survey survey() {
-        return sessions.autocommit("reading nodes and leases", connection -> {
+        return connectionRunner.autocommit("reading nodes and leases", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/survey"));
                     ResultSet rows = statement.executeQuery()) {
                 return survey(rows);
@@ -92,7 +92,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     }
 
     private Survey survey(ResultSet rows) throws SQLException {
-        SurveyRows survey = new SurveyRows(storeContext.highestIncarnation());
+        ClusterSurveyRowMapper survey = new ClusterSurveyRowMapper(storeContext.highestIncarnation());
         while (rows.next()) {
             survey.add(rows);
         }
@@ -124,7 +124,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     }
 
     private Optional<Lease> tryToTake(String resource, long seen, long node) {
-        OptionalLong token = sessions.transaction("taking " + resource, connection -> {
+        OptionalLong token = connectionRunner.transaction("taking " + resource, connection -> {
             begin(connection);
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/take-lease"))) {
                 statement.setLong(1, node);
@@ -152,7 +152,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     }
 
     private void terminateBlockers(String resource) {
-        sessions.autocommit("terminating sessions that block " + resource, connection -> {
+        connectionRunner.autocommit("terminating sessions that block " + resource, connection -> {
             try (PreparedStatement statement =
                     connection.prepareStatement(statements.get("cluster/terminate-lease-blockers"))) {
                 statement.setString(1, resource);
@@ -169,7 +169,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     @Override
     public void release(Lease lease) {
         String channel = storeContext.channelNames().released();
-        sessions.autocommit("releasing " + lease.resource(), connection -> {
+        connectionRunner.autocommit("releasing " + lease.resource(), connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/release-lease"))) {
                 statement.setString(1, lease.resource());
                 statement.setLong(2, lease.node());
@@ -183,7 +183,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     @Override
     public void remove(long node) {
         String channel = storeContext.channelNames().released();
-        sessions.autocommit("removing node " + node, connection -> {
+        connectionRunner.autocommit("removing node " + node, connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/remove-node"))) {
                 statement.setLong(1, node);
                 statement.setLong(2, node);

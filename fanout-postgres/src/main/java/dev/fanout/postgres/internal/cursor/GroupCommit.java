@@ -70,13 +70,13 @@ final class GroupCommit<P> {
      * @return true if this or another thread has written it, false if the caller must write it alone
      */
     boolean write(P item) {
-        Waiting mine = new Waiting(item);
-        Turn turn = isFirst(mine) ? Turn.LEADS : mine.turn.join();
+        Waiting ownEntry = new Waiting(item);
+        Turn turn = isFirst(ownEntry) ? Turn.LEADS : ownEntry.turn.join();
         return (turn == Turn.LEADS ? lead() : turn) == Turn.WRITTEN;
     }
 
-    private synchronized boolean isFirst(Waiting mine) {
-        waiting.add(mine);
+    private synchronized boolean isFirst(Waiting ownEntry) {
+        waiting.add(ownEntry);
         boolean first = !hasLeader;
         hasLeader = true;
         return first;

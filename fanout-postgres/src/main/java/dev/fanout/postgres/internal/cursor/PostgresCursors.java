@@ -10,7 +10,7 @@ import dev.fanout.postgres.internal.jdbc.BackendCancel;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NetworkTimeout;
 import dev.fanout.postgres.internal.jdbc.Parameters;
-import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * With inserts, a reader finds the newest row first.
  *
  * <p>A checkpoint that changes only the cursor and gates takes one round trip, and shares its commit with concurrent
- * ones ({@link CheckpointBatcher}). Any other takes two ({@link AdvanceCall}): BEGIN with all statements, and then,
+ * ones ({@link GroupCommitCheckpointWriter}). Any other takes two ({@link FullCheckpointCall}): BEGIN with all statements, and then,
  * depending on their results, COMMIT or ROLLBACK. Both use the same SQL, which rejects the checkpoint in two
  * cases:
  *
@@ -58,10 +58,10 @@ import org.jspecify.annotations.Nullable;
 public final class PostgresCursors implements Cursors<Connection> {
 
     private final StoreContext storeContext;
-    private final Sessions sessions;
+    private final PooledConnectionRunner connectionRunner;
     private final Statements statements;
-    private final CheckpointBatcher batcher;
-    private final DeliveryPermits deliveryPermits;
+    private final GroupCommitCheckpointWriter checkpointWriter;
+    private final DeliveryConnectionLimiter connectionLimiter;
     private final @Nullable DeliveryInterceptor interceptor;
 
     /**
@@ -75,15 +75,15 @@ public final class PostgresCursors implements Cursors<Connection> {
     public PostgresCursors(StoreContext storeContext, int deliveries, @Nullable DeliveryInterceptor interceptor) {
         this.interceptor = interceptor;
         this.storeContext = storeContext;
-        this.sessions = storeContext.sessions();
+        this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();
-        this.batcher = new CheckpointBatcher(storeContext);
-        this.deliveryPermits = new DeliveryPermits(deliveries);
+        this.checkpointWriter = new GroupCommitCheckpointWriter(storeContext);
+        this.connectionLimiter = new DeliveryConnectionLimiter(deliveries);
     }
 
     @Override
     public Cursor cursor(Attachment attachment, int partition) {
-        return sessions.autocommit("reading a cursor", connection -> {
+        return connectionRunner.autocommit("reading a cursor", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/read-cursor"))) {
                 Parameters.of(statement).add(attachment.no()).add(partition);
                 try (ResultSet row = statement.executeQuery()) {
@@ -111,7 +111,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             return Map.of();
         }
         long[] numbers = entities.stream().mapToLong(Long::longValue).toArray();
-        return sessions.autocommit("reading gates", connection -> {
+        return connectionRunner.autocommit("reading gates", connection -> {
             try (PreparedStatement statement =
                     connection.prepareStatement(statements.chain("jdbc/plan-by-index", "cursor/read-gates"))) {
                 Parameters.of(statement).add(numbers).add(attachment.no()).add(attachment.no());
@@ -132,7 +132,7 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     @Override
     public long gateBound(Attachment attachment) {
-        return sessions.autocommit("reading the highest gate", connection -> {
+        return connectionRunner.autocommit("reading the highest gate", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/read-gate-bound"))) {
                 Parameters.of(statement).add(attachment.no()).add(attachment.no());
                 return MultiResults.of(statement).number();
@@ -143,7 +143,7 @@ public final class PostgresCursors implements Cursors<Connection> {
     @Override
     public Earlier earlier(Attachment attachment, int partition, Collection<Long> entities) {
         long[] numbers = entities.stream().mapToLong(Long::longValue).toArray();
-        return sessions.autocommit("reading gates of earlier attachments", connection -> {
+        return connectionRunner.autocommit("reading gates of earlier attachments", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "cursor/read-predecessor-gates");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(numbers).add(attachment.no()).add(partition);
@@ -170,7 +170,7 @@ public final class PostgresCursors implements Cursors<Connection> {
     @Override
     public void delivered(Attachment attachment, Map<Long, Long> versions) {
         List<Long> entities = List.copyOf(versions.keySet());
-        sessions.autocommit("recording delivered versions", connection -> {
+        connectionRunner.autocommit("recording delivered versions", connection -> {
             try (PreparedStatement statement =
                     connection.prepareStatement(statements.get("cursor/record-late-deliveries"))) {
                 Parameters.of(statement)
@@ -185,16 +185,16 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     @Override
     public void advance(Advance advance) {
-        if (CheckpointBatcher.canBatch(advance)) {
-            batcher.write(advance);
+        if (GroupCommitCheckpointWriter.canBatch(advance)) {
+            checkpointWriter.write(advance);
             return;
         }
         if (!advance.forwarded().isEmpty()) {
             // Load the names now. Inside the transaction, the query would run before the isolation level is set.
             storeContext.channelNames();
         }
-        sessions.transaction("advancing " + advance.attachment().child(), connection -> {
-            new AdvanceCall(storeContext, advance)
+        connectionRunner.transaction("advancing " + advance.attachment().child(), connection -> {
+            new FullCheckpointCall(storeContext, advance)
                     .run(connection, "jdbc/begin-engine", List.of(storeContext.idleTimeout()), 2);
             return advance;
         });
@@ -202,22 +202,22 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     @Override
     public boolean advance(String child, Delivery<Connection> delivery) throws Exception {
-        deliveryPermits.acquire(child);
+        connectionLimiter.acquire(child);
         try {
-            return sessions.<Boolean, Exception>committing(
+            return connectionRunner.<Boolean, Exception>committing(
                     "delivering", (connection, limit, cancel) -> deliver(connection, limit, cancel, delivery));
         } catch (DeliveryFailed deliveryFailed) {
             throw deliveryFailed.asThrown();
         } catch (NothingToCommit nothingToCommit) {
             return false;
         } finally {
-            deliveryPermits.release(child);
+            connectionLimiter.release(child);
         }
     }
 
     @Override
     public Duration patience(Connection tx) {
-        return GuardedConnection.idleTimerOf(tx).remaining();
+        return NoCommitConnectionProxy.idleTimerOf(tx).remaining();
     }
 
     private boolean deliver(
@@ -229,16 +229,16 @@ public final class PostgresCursors implements Cursors<Connection> {
             begin.execute();
         }
         limit.useForApplication(storeContext.settings().handlerTimeout());
-        IdleTimer idleTimer = new IdleTimer(storeContext.idleLimit());
+        IdleInTransactionTimer idleInTransactionTimer = new IdleInTransactionTimer(storeContext.idleLimit());
         if (interceptor == null) {
             writeCheckpoint(
                     connection,
                     limit,
-                    idleTimer,
-                    runDelivery(new GuardedConnection(connection, idleTimer).proxy(), delivery));
+                    idleInTransactionTimer,
+                    runDelivery(new NoCommitConnectionProxy(connection, idleInTransactionTimer).proxy(), delivery));
             return true;
         }
-        InterceptedTransaction.Steps steps = new InterceptedTransaction.Steps() {
+        InterceptorManagedTransaction.Steps steps = new InterceptorManagedTransaction.Steps() {
             private @Nullable Advance advance;
 
             @Override
@@ -248,7 +248,7 @@ public final class PostgresCursors implements Cursors<Connection> {
 
             @Override
             public void beforeCommit() {
-                writeCheckpoint(connection, limit, idleTimer, Objects.requireNonNull(advance));
+                writeCheckpoint(connection, limit, idleInTransactionTimer, Objects.requireNonNull(advance));
                 // Cancelling the commit would expose the data before a synchronous standby has it.
                 cancel.disarm();
             }
@@ -258,18 +258,22 @@ public final class PostgresCursors implements Cursors<Connection> {
                 limit.useForApplication(storeContext.settings().handlerTimeout());
             }
         };
-        new InterceptedTransaction(connection, idleTimer, steps)
-                .run(interceptor, lost -> translateFailure(lost, true, idleTimer.hasExpired()));
+        new InterceptorManagedTransaction(connection, idleInTransactionTimer, steps)
+                .run(interceptor, lost -> translateFailure(lost, true, idleInTransactionTimer.hasExpired()));
         return true;
     }
 
-    private void writeCheckpoint(Connection connection, NetworkTimeout limit, IdleTimer idleTimer, Advance advance) {
+    private void writeCheckpoint(
+            Connection connection,
+            NetworkTimeout limit,
+            IdleInTransactionTimer idleInTransactionTimer,
+            Advance advance) {
         boolean wasClosed = false;
-        boolean idleExpired = idleTimer.hasExpired();
+        boolean idleExpired = idleInTransactionTimer.hasExpired();
         try {
             wasClosed = connection.isClosed();
             limit.useForEngine();
-            new AdvanceCall(storeContext, advance)
+            new FullCheckpointCall(storeContext, advance)
                     .run(connection, "cursor/end-delivery", List.of(storeContext.idleTimeout()), 1);
         } catch (SQLException e) {
             throw translateFailure(e, wasClosed, idleExpired);
@@ -284,12 +288,12 @@ public final class PostgresCursors implements Cursors<Connection> {
      */
     public void reset(Appends.Work<Connection, ?> reset) throws Exception {
         if (interceptor == null) {
-            sessions.applicationTransaction("running a transaction", reset);
+            connectionRunner.applicationTransaction("running a transaction", reset);
             return;
         }
         String what = "resetting a projection";
-        sessions.<Boolean, Exception>committing(what, (connection, limit, cancel) -> {
-            InterceptedTransaction.Steps steps = new InterceptedTransaction.Steps() {
+        connectionRunner.<Boolean, Exception>committing(what, (connection, limit, cancel) -> {
+            InterceptorManagedTransaction.Steps steps = new InterceptorManagedTransaction.Steps() {
                 @Override
                 public void work(Connection tx) throws Exception {
                     reset.in(tx);
@@ -298,14 +302,14 @@ public final class PostgresCursors implements Cursors<Connection> {
                 @Override
                 public void beforeCommit() {
                     try {
-                        Sessions.refuseIfFailed(connection);
+                        PooledConnectionRunner.refuseIfFailed(connection);
                     } catch (SQLException e) {
                         throw SqlFailures.of(what, e);
                     }
                     cancel.disarm();
                 }
             };
-            new InterceptedTransaction(connection, new IdleTimer(storeContext.idleLimit()), steps)
+            new InterceptorManagedTransaction(connection, new IdleInTransactionTimer(storeContext.idleLimit()), steps)
                     .run(interceptor, lost -> SqlFailures.of(what, lost));
             return true;
         });
@@ -343,7 +347,7 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     @Override
     public Gate gate(Attachment attachment, EntityRef entity) {
-        return sessions.autocommit("reading a gate", connection -> {
+        return connectionRunner.autocommit("reading a gate", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/read-gate"))) {
                 Parameters.of(statement)
                         .add(attachment.no())

@@ -6,7 +6,7 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
-import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Layout.Attachment;
@@ -24,23 +24,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads parked events, and records requeue and discard requests. The partition's owner executes them ({@link
- * AdvanceCall}).
+ * FullCheckpointCall}).
  */
 public final class PostgresParked implements Parked {
 
     private final StoreContext storeContext;
-    private final Sessions sessions;
+    private final PooledConnectionRunner connectionRunner;
     private final Statements statements;
 
     public PostgresParked(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.sessions = storeContext.sessions();
+        this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();
     }
 
     @Override
     public List<Request> requests(Attachment attachment, int partition, int limit) {
-        return sessions.autocommit("reading requests for parked events", connection -> {
+        return connectionRunner.autocommit("reading requests for parked events", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "cursor/read-requests");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(attachment.no()).add(partition).add(limit);
@@ -62,7 +62,7 @@ public final class PostgresParked implements Parked {
 
     @Override
     public List<LogRecord> events(Attachment attachment, long entityNo, int limit, long bytes) {
-        return sessions.autocommit("reading parked events", connection -> {
+        return connectionRunner.autocommit("reading parked events", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "cursor/read-parked-events");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
@@ -86,7 +86,7 @@ public final class PostgresParked implements Parked {
 
     @Override
     public long count(Attachment attachment, int partition, long from, long to) {
-        return sessions.autocommit("counting parked events", connection -> {
+        return connectionRunner.autocommit("counting parked events", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/count-parked"))) {
                 Parameters.of(statement)
                         .add(attachment.no())
@@ -100,7 +100,7 @@ public final class PostgresParked implements Parked {
 
     @Override
     public long request(Attachment attachment, Optional<EntityRef> entity, Wish action) {
-        return sessions.<Long, RuntimeException>transaction("requesting a requeue or discard", connection -> {
+        return connectionRunner.<Long, RuntimeException>transaction("requesting a requeue or discard", connection -> {
             try (PreparedStatement begin = connection.prepareStatement(statements.get("jdbc/begin-open"))) {
                 begin.execute();
             }
@@ -137,7 +137,7 @@ public final class PostgresParked implements Parked {
 
     @Override
     public List<ParkedEntity> list(Attachment attachment, int limit) {
-        return sessions.autocommit("listing parked entities", connection -> {
+        return connectionRunner.autocommit("listing parked entities", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/list-parked"))) {
                 Parameters.of(statement).add(attachment.no()).add(limit);
                 try (ResultSet rows = statement.executeQuery()) {

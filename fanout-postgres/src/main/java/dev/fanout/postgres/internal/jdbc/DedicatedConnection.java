@@ -32,7 +32,7 @@ public final class DedicatedConnection implements AutoCloseable {
     }
 
     /** Runs a step, which must be idempotent: if it fails on a connection opened earlier, it runs again on a new one. */
-    public <R> R run(String what, Sessions.Step<R, RuntimeException> step) {
+    public <R> R run(String what, PooledConnectionRunner.Step<R, RuntimeException> step) {
         inUse.lock();
         try {
             Connection known = current;
@@ -79,7 +79,8 @@ public final class DedicatedConnection implements AutoCloseable {
         return opened;
     }
 
-    private <R> R runOn(Connection connection, Sessions.Step<R, RuntimeException> step) throws SQLException {
+    private <R> R runOn(Connection connection, PooledConnectionRunner.Step<R, RuntimeException> step)
+            throws SQLException {
         BackendCancel cancel = new BackendCancel(connection);
         try {
             return step.on(connection);

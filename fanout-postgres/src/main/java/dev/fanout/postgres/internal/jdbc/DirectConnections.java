@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * {@code PGSimpleDataSource}, or the settings of a HikariCP pool (URL, driver or data source, user and properties).
  * Other pools do not expose their settings, so no direct connections are available with them.
  *
- * <p>Timeouts apply from the first packet, whatever the source's settings: see {@link BoundedConnector} and {@link
+ * <p>Timeouts apply from the first packet, whatever the source's settings: see {@link TimeLimitedConnector} and {@link
  * LoginTimeouts}.
  */
 public final class DirectConnections {
@@ -36,7 +36,7 @@ public final class DirectConnections {
     /** The login timeout, unless the connection's network timeout is shorter. */
     private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(5);
 
-    private final Map<String, BoundedConnector> connectors = new ConcurrentHashMap<>();
+    private final Map<String, TimeLimitedConnector> connectors = new ConcurrentHashMap<>();
     private final @Nullable DataSource direct;
     private final @Nullable HikariDataSource pool;
 
@@ -86,7 +86,7 @@ public final class DirectConnections {
             return Optional.empty();
         }
         try {
-            BoundedConnector connector = connectors.computeIfAbsent(purpose, BoundedConnector::new);
+            TimeLimitedConnector connector = connectors.computeIfAbsent(purpose, TimeLimitedConnector::new);
             Connection opened = connector.connect(
                     this::connect, networkTimeout.compareTo(LOGIN_TIMEOUT) < 0 ? networkTimeout : LOGIN_TIMEOUT);
             prepare(opened, purpose, networkTimeout);

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * <p>A shorter timeout of the application is kept, and the original value is restored afterwards. Setting the timeout
  * costs no round trip. A connection that rejects it is used without one.
  *
- * <p>The {@link DriverOptions} change at the same points: suspended for the engine's statements, restored for the
+ * <p>The {@link DriverOptionOverrides} change at the same points: suspended for the engine's statements, restored for the
  * application's.
  */
 public final class NetworkTimeout {
@@ -24,16 +24,16 @@ public final class NetworkTimeout {
 
     private final Connection connection;
     private final int limit;
-    private final DriverOptions options;
+    private final DriverOptionOverrides options;
     private @Nullable Integer original;
 
     NetworkTimeout(Connection connection, Duration limit) throws SQLException {
         this.connection = connection;
-        this.options = new DriverOptions(connection);
+        this.options = new DriverOptionOverrides(connection);
         this.limit = (int) Math.min(Math.max(1, limit.toMillis()), Integer.MAX_VALUE);
     }
 
-    public DriverOptions options() {
+    public DriverOptionOverrides options() {
         return options;
     }
 

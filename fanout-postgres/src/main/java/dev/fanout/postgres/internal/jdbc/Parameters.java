@@ -43,7 +43,7 @@ public final class Parameters {
 
     /** Sets diagnostic text, escaped where the database's encoding cannot hold it. */
     public Parameters addCause(@Nullable String cause) throws SQLException {
-        return add(cause == null ? null : DatabaseEncoding.escape(cause, statement.getConnection()));
+        return add(cause == null ? null : DiagnosticTextEscaper.escape(cause, statement.getConnection()));
     }
 
     /** As {@link #addCause}, for an array whose elements may be null. */
@@ -51,7 +51,7 @@ public final class Parameters {
         String[] escaped = causes.clone();
         for (int i = 0; i < escaped.length; i++) {
             if (escaped[i] != null) {
-                escaped[i] = DatabaseEncoding.escape(escaped[i], statement.getConnection());
+                escaped[i] = DiagnosticTextEscaper.escape(escaped[i], statement.getConnection());
             }
         }
         return add(escaped);

@@ -34,11 +34,11 @@ public final class PipelinedTransactions {
         R on(Connection connection, String opening, int openingResults) throws SQLException;
     }
 
-    private final Sessions sessions;
+    private final PooledConnectionRunner connectionRunner;
     private volatile boolean explicit;
 
-    public PipelinedTransactions(Sessions sessions) {
-        this.sessions = sessions;
+    public PipelinedTransactions(PooledConnectionRunner connectionRunner) {
+        this.connectionRunner = connectionRunner;
     }
 
     public <R> R run(String what, Lease lease, Pipeline<R> pipeline) {
@@ -52,12 +52,12 @@ public final class PipelinedTransactions {
     public <R> R run(String what, Pipeline<R> pipeline) {
         if (!explicit) {
             try {
-                return sessions.autocommit(what, connection -> implicit(pipeline, connection));
+                return connectionRunner.autocommit(what, connection -> implicit(pipeline, connection));
             } catch (UnsuitableDefaults refused) {
                 explicit = true;
             }
         }
-        return sessions.transaction(what, connection -> pipeline.on(connection, "jdbc/begin-engine", 2));
+        return connectionRunner.transaction(what, connection -> pipeline.on(connection, "jdbc/begin-engine", 2));
     }
 
     private static <R> R implicit(Pipeline<R> pipeline, Connection connection) throws SQLException {

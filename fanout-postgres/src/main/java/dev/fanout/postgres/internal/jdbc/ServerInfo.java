@@ -30,7 +30,7 @@ public record ServerInfo(
     private static final int MIN_VERSION = 150_000;
 
     public static ServerInfo read(StoreContext storeContext) {
-        return storeContext.sessions().autocommit("checking the server", connection -> {
+        return storeContext.connectionRunner().autocommit("checking the server", connection -> {
             storeContext.channelNames(connection);
             return read(connection, storeContext.statements().get("jdbc/check-server"));
         });

@@ -24,7 +24,7 @@ public final class StoreContext {
 
     private final SchemaName schema;
     private final Statements statements;
-    private final Sessions sessions;
+    private final PooledConnectionRunner connectionRunner;
     private final DirectConnections direct;
     private volatile @Nullable Declaration declaration;
     private volatile @Nullable ChannelNames channelNames;
@@ -43,7 +43,7 @@ public final class StoreContext {
     public StoreContext(SchemaName schema, DataSource pool, DirectConnections direct) {
         this.schema = schema;
         this.statements = new Statements(schema);
-        this.sessions = new Sessions(pool, statements, this::networkTimeout);
+        this.connectionRunner = new PooledConnectionRunner(pool, statements, this::networkTimeout);
         this.direct = direct;
     }
 
@@ -55,8 +55,8 @@ public final class StoreContext {
         return statements;
     }
 
-    public Sessions sessions() {
-        return sessions;
+    public PooledConnectionRunner connectionRunner() {
+        return connectionRunner;
     }
 
     public DirectConnections direct() {
@@ -112,7 +112,7 @@ public final class StoreContext {
     /** Returns the channel names. The first call queries the database name. */
     public ChannelNames channelNames() {
         ChannelNames known = channelNames;
-        return known != null ? known : sessions.autocommit("reading the database's name", this::channelNames);
+        return known != null ? known : connectionRunner.autocommit("reading the database's name", this::channelNames);
     }
 
     /** Returns the channel names. The first call queries the database name on this connection, in any transaction. */

@@ -33,7 +33,7 @@ public final class PostgresLog implements Log {
     @Override
     public Slab read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
         return storeContext
-                .sessions()
+                .connectionRunner()
                 .autocommit(
                         "reading the log",
                         connection -> delay.isZero()
@@ -94,7 +94,7 @@ public final class PostgresLog implements Log {
     @Override
     public Optional<Event> event(EntityRef entity, long version) {
         String sql = storeContext.statements().get("log/read-event");
-        return storeContext.sessions().autocommit("reading an event", connection -> {
+        return storeContext.connectionRunner().autocommit("reading an event", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(entity.tenant())

@@ -5,7 +5,7 @@ import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
-import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.FencedException;
@@ -64,10 +64,10 @@ public final class PostgresOutbox implements Outbox {
     private static final String IMPLICIT = "jdbc/begin-step";
 
     private final StoreContext storeContext;
-    private final Sessions sessions;
+    private final PooledConnectionRunner connectionRunner;
     private final PipelinedTransactions transactions;
     private final Statements statements;
-    private final TenantSequenceLanes tenantSequenceLanes;
+    private final TenantSequenceLaneCache tenantSequenceLaneCache;
     private final TenantNotifyDebouncer tenantNotifications;
     private final Map<Integer, Integer> unpruned = new ConcurrentHashMap<>();
 
@@ -76,10 +76,10 @@ public final class PostgresOutbox implements Outbox {
 
     public PostgresOutbox(StoreContext storeContext, TenantNotifyDebouncer tenantNotifications) {
         this.storeContext = storeContext;
-        this.sessions = storeContext.sessions();
-        this.transactions = new PipelinedTransactions(sessions);
+        this.connectionRunner = storeContext.connectionRunner();
+        this.transactions = new PipelinedTransactions(connectionRunner);
         this.statements = storeContext.statements();
-        this.tenantSequenceLanes = new TenantSequenceLanes(storeContext);
+        this.tenantSequenceLaneCache = new TenantSequenceLaneCache(storeContext);
         this.tenantNotifications = tenantNotifications;
     }
 
@@ -87,10 +87,10 @@ public final class PostgresOutbox implements Outbox {
     public Publication publish(Request request) {
         Frontier scanFrom = request.full() ? Frontier.START : request.frontier();
         if (!request.expected()) {
-            Optional<Publication> nothing = probe(request.lane(), scanFrom);
-            if (nothing.isPresent()) {
+            Optional<Publication> emptyPublication = probe(request.lane(), scanFrom);
+            if (emptyPublication.isPresent()) {
                 storeContext.relayPollTimes().recordPoll(request.lane());
-                return nothing.get();
+                return emptyPublication.get();
             }
         }
         Publication publication = publishRows(request, scanFrom);
@@ -105,7 +105,7 @@ public final class PostgresOutbox implements Outbox {
      * Returns an empty publication if the outbox has no rows, or {@code Optional.empty()} if there are rows to publish.
      */
     private Optional<Publication> probe(int lane, Frontier scanFrom) {
-        return sessions.autocommit("polling the outbox", connection -> {
+        return connectionRunner.autocommit("polling the outbox", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("log/probe-outbox"))) {
                 Parameters.of(statement)
                         .add(lane)
@@ -124,7 +124,7 @@ public final class PostgresOutbox implements Outbox {
 
     private Publication publishRows(Request request, Frontier scanFrom) {
         int lane = request.lane();
-        boolean numbered = tenantSequenceLanes.isEnabled(request.lease(), lane);
+        boolean numbered = tenantSequenceLaneCache.isEnabled(request.lease(), lane);
         Optional<Publication> few =
                 numbered || busyLanes.contains(lane) ? Optional.empty() : publishFew(request, scanFrom);
         Publication publication = few.orElseGet(() -> publishBatch(request, scanFrom, numbered));
@@ -248,7 +248,7 @@ public final class PostgresOutbox implements Outbox {
             return;
         }
         unpruned.remove(lane);
-        sessions.autocommit("removing old frontiers", connection -> {
+        connectionRunner.autocommit("removing old frontiers", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("log/prune-frontiers"))) {
                 Parameters.of(statement)
                         .add(lane)
@@ -290,7 +290,7 @@ public final class PostgresOutbox implements Outbox {
 
     @Override
     public Frontier frontier(int lane) {
-        return sessions.autocommit("reading a frontier", connection -> {
+        return connectionRunner.autocommit("reading a frontier", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("log/read-frontier"))) {
                 Parameters.of(statement).add(lane);
                 try (ResultSet row = statement.executeQuery()) {
@@ -312,7 +312,7 @@ public final class PostgresOutbox implements Outbox {
 
     @Override
     public long waiting(int lane) {
-        return sessions.autocommit("counting the outbox", connection -> waiting(connection, lane));
+        return connectionRunner.autocommit("counting the outbox", connection -> waiting(connection, lane));
     }
 
     private long waiting(Connection connection, int lane) throws SQLException {

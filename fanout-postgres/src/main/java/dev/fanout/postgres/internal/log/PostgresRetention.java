@@ -4,7 +4,7 @@ package dev.fanout.postgres.internal.log;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
-import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Lease;
@@ -23,20 +23,20 @@ public final class PostgresRetention implements Retention {
     private static final int DELIVERIES_PER_RECORD = 64;
 
     private final StoreContext storeContext;
-    private final Sessions sessions;
+    private final PooledConnectionRunner connectionRunner;
     private final Statements statements;
     private final PipelinedTransactions transactions;
 
     public PostgresRetention(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.sessions = storeContext.sessions();
+        this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();
-        this.transactions = new PipelinedTransactions(sessions);
+        this.transactions = new PipelinedTransactions(connectionRunner);
     }
 
     @Override
     public Instant now() {
-        return sessions.autocommit("reading the clock", connection -> {
+        return connectionRunner.autocommit("reading the clock", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("log/read-clock"))) {
                 return Instant.EPOCH.plus(MultiResults.of(statement).number(), ChronoUnit.MICROS);
             }

@@ -53,7 +53,7 @@ public final class TenantNotifyDebouncer {
     public void flush() {
         Set<String> tenants = drain();
         try {
-            storeContext.sessions().autocommit("sending tenant notifications", connection -> {
+            storeContext.connectionRunner().autocommit("sending tenant notifications", connection -> {
                 try (PreparedStatement statement =
                         connection.prepareStatement(storeContext.statements().get("log/notify-tenants"))) {
                     Parameters.of(statement).add(tenants.toArray(String[]::new));

@@ -81,7 +81,7 @@ final class NotificationListener implements Runnable {
     }
 
     private final StoreContext storeContext;
-    private final WakeLocks wakeLocks;
+    private final WakeLockRequests wakeLockRequests;
     private final Hearer receiver;
     private final Map<String, Consumer<String>> channels = new HashMap<>();
     private final Map<Integer, LockRetry> lockRetries = new HashMap<>();
@@ -90,9 +90,9 @@ final class NotificationListener implements Runnable {
     private volatile @Nullable ListenerSession session;
     private boolean down;
 
-    NotificationListener(StoreContext storeContext, WakeLocks wakeLocks, Hearer receiver) {
+    NotificationListener(StoreContext storeContext, WakeLockRequests wakeLockRequests, Hearer receiver) {
         this.storeContext = storeContext;
-        this.wakeLocks = wakeLocks;
+        this.wakeLockRequests = wakeLockRequests;
         this.receiver = receiver;
     }
 
@@ -104,7 +104,7 @@ final class NotificationListener implements Runnable {
     /** Stops the thread and closes the connection, which releases all locks. */
     void stop() {
         stopping = true;
-        wakeLocks.signal();
+        wakeLockRequests.signal();
         join(IDLE_WAIT.multipliedBy(3));
         abort();
         // The thread may be connecting or in backoff.
@@ -137,7 +137,7 @@ final class NotificationListener implements Runnable {
         while (!stopping) {
             long began = System.nanoTime();
             connectAndServe();
-            wakeLocks.onSessionLost();
+            wakeLockRequests.onSessionLost();
             lockRetries.clear();
             reconnectBackoff.ended(Duration.ofNanos(System.nanoTime() - began));
             pause(reconnectBackoff.next());
@@ -206,8 +206,11 @@ final class NotificationListener implements Runnable {
         channels.put(names.released(), payload -> receiver.released());
         channels.put(names.requests(), payload -> receiver.asked());
         channels.put(
-                names.awaitRequests(), payload -> AwaitPayload.read(payload).ifPresent(receiver::called));
-        channels.put(names.awaitReplies(), payload -> AwaitPayload.read(payload).ifPresent(receiver::answered));
+                names.awaitRequests(),
+                payload -> AwaitNotificationCodec.read(payload).ifPresent(receiver::called));
+        channels.put(
+                names.awaitReplies(),
+                payload -> AwaitNotificationCodec.read(payload).ifPresent(receiver::answered));
         IntStream.range(0, Limits.LANES)
                 .forEach(lane -> channels.put(names.appended(lane), payload -> appended(lane, payload)));
         Connection connection =
@@ -217,22 +220,23 @@ final class NotificationListener implements Runnable {
 
     /** Runs one iteration: processes lock requests, dispatches notifications, pings, and waits if busy. */
     private void serve(ListenerSession open) throws SQLException, InterruptedException {
-        for (int lane : wakeLocks.lanesToRelease()) {
-            wakeLocks.onReleased(lane, open.unlock(lane));
+        for (int lane : wakeLockRequests.lanesToRelease()) {
+            wakeLockRequests.onReleased(lane, open.unlock(lane));
         }
-        for (int lane : wakeLocks.lanesToAcquire()) {
+        for (int lane : wakeLockRequests.lanesToAcquire()) {
             tryAcquire(open, lane);
         }
         boolean busy = busy();
         dispatch(open.receive(busy ? Duration.ZERO : IDLE_WAIT));
         open.pingAfter(PING_INTERVAL);
         if (busy) {
-            wakeLocks.await(BUSY_WAIT);
+            wakeLockRequests.await(BUSY_WAIT);
         }
     }
 
     private boolean busy() {
-        return wakeLocks.anyHeld() || wakeLocks.lanesToAcquire().stream().anyMatch(this::retriedSoon);
+        return wakeLockRequests.anyHeld()
+                || wakeLockRequests.lanesToAcquire().stream().anyMatch(this::retriedSoon);
     }
 
     private boolean retriedSoon(int lane) {
@@ -250,7 +254,7 @@ final class NotificationListener implements Runnable {
             return;
         }
         lockRetries.remove(lane);
-        if (!wakeLocks.onAcquired(lane)) {
+        if (!wakeLockRequests.onAcquired(lane)) {
             open.unlock(lane);
         }
     }
@@ -315,7 +319,7 @@ final class NotificationListener implements Runnable {
         try {
             long end = System.nanoTime() + time.toNanos();
             for (long left = time.toNanos(); left > 0 && !stopping; left = end - System.nanoTime()) {
-                wakeLocks.await(Duration.ofNanos(left));
+                wakeLockRequests.await(Duration.ofNanos(left));
             }
         } catch (InterruptedException e) {
             stopping = true;
@@ -332,12 +336,12 @@ final class NotificationListener implements Runnable {
     /**
      * Logs at INFO. The engine warns about a general outage, or if the listener stays down while the database is up.
      */
-    private void logDisconnected(Exception why) {
+    private void logDisconnected(Exception cause) {
         if (!stopping && !down) {
             LOG.info(
                     "the listener's connection was lost; the relay polls until it reconnects. cause={}",
-                    why.toString());
-            LOG.debug("the listener's connection failed", why);
+                    cause.toString());
+            LOG.debug("the listener's connection failed", cause);
             down = true;
         }
     }

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>One connection, one thread.</b> The lock must be held on the connection whose loss is detected, and the driver
  * blocks a connection while it waits for notifications. Only the {@link NotificationListener} thread therefore uses it.
- * Between waits, that thread executes the requests that engine threads record in {@link WakeLocks}.
+ * Between waits, that thread executes the requests that engine threads record in {@link WakeLockRequests}.
  */
 public final class PostgresWakes implements Wakes {
 
@@ -55,7 +55,7 @@ public final class PostgresWakes implements Wakes {
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(1);
 
     private final StoreContext storeContext;
-    private final WakeLocks wakeLocks = new WakeLocks();
+    private final WakeLockRequests wakeLockRequests = new WakeLockRequests();
     private @Nullable NotificationListener notificationListener;
 
     public PostgresWakes(StoreContext storeContext) {
@@ -68,7 +68,7 @@ public final class PostgresWakes implements Wakes {
             throw new IllegalStateException("already listening: stop() first");
         }
         if (storeContext.direct().available()) {
-            notificationListener = new NotificationListener(storeContext, wakeLocks, hearer);
+            notificationListener = new NotificationListener(storeContext, wakeLockRequests, hearer);
             notificationListener.start();
         }
     }
@@ -92,12 +92,12 @@ public final class PostgresWakes implements Wakes {
     }
 
     private void send(Function<ChannelNames, String> channel, Awaited awaited) {
-        storeContext.sessions().autocommit("sending an awaitApplied notification", connection -> {
+        storeContext.connectionRunner().autocommit("sending an awaitApplied notification", connection -> {
             String sql = storeContext.statements().get("notify/notify-awaited");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)
                         .add(channel.apply(storeContext.channelNames(connection)))
-                        .add(AwaitPayload.of(awaited));
+                        .add(AwaitNotificationCodec.of(awaited));
                 return statement.execute();
             }
         });
@@ -105,13 +105,13 @@ public final class PostgresWakes implements Wakes {
 
     @Override
     public boolean hold(int lane) {
-        return wakeLocks.request(lane);
+        return wakeLockRequests.request(lane);
     }
 
     @Override
     public OptionalLong letGo(int lane) {
         try {
-            return wakeLocks.requestRelease(lane).get(RELEASE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            return wakeLockRequests.requestRelease(lane).get(RELEASE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             return OptionalLong.empty();
         } catch (InterruptedException e) {

@@ -30,8 +30,8 @@ final class ReconnectBackoff {
 
     /** Returns the delay from the end of the last attempt to the start of the next. */
     Duration next() {
-        long grown = MIN_DELAY.toNanos() << Math.min(Math.max(failures - 1, 0), 3);
-        long most = Math.min(grown, MAX_DELAY.toNanos());
-        return Duration.ofNanos(Math.max(MIN_DELAY.toNanos(), most / 2 + random.nextLong(most)));
+        long exponential = MIN_DELAY.toNanos() << Math.min(Math.max(failures - 1, 0), 3);
+        long capped = Math.min(exponential, MAX_DELAY.toNanos());
+        return Duration.ofNanos(Math.max(MIN_DELAY.toNanos(), capped / 2 + random.nextLong(capped)));
     }
 }

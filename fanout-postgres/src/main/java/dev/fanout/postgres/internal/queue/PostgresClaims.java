@@ -7,7 +7,7 @@ import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
-import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
@@ -43,7 +43,7 @@ public final class PostgresClaims implements Claims {
     private static final Duration RENEWAL_TIMEOUT = Duration.ofSeconds(5);
 
     private final StoreContext storeContext;
-    private final Sessions sessions;
+    private final PooledConnectionRunner connectionRunner;
     private final Statements statements;
     private final PipelinedTransactions transactions;
     private final DedicatedConnection renewals;
@@ -53,15 +53,15 @@ public final class PostgresClaims implements Claims {
 
     public PostgresClaims(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.sessions = storeContext.sessions();
+        this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();
-        this.transactions = new PipelinedTransactions(sessions);
+        this.transactions = new PipelinedTransactions(connectionRunner);
         this.renewals = new DedicatedConnection(storeContext.direct(), "lease renewal", RENEWAL_TIMEOUT);
     }
 
     @Override
     public Optional<Line> line(String queue, String tenant, String id) {
-        return sessions.autocommit("finding an instance", connection -> {
+        return connectionRunner.autocommit("finding an instance", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/find-instance"))) {
                 Parameters.of(statement).add(queue).add(tenant).add(id);
                 return all(statement.executeQuery(), PostgresClaims::line).stream()
@@ -72,7 +72,7 @@ public final class PostgresClaims implements Claims {
 
     @Override
     public List<Line> lines(String queue, long after, int limit) {
-        return sessions.autocommit("finding instances with items", connection -> {
+        return connectionRunner.autocommit("finding instances with items", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "queue/find-nonempty-instances");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(after).add(queue).add(limit);
@@ -144,7 +144,7 @@ public final class PostgresClaims implements Claims {
 
     @Override
     public List<LogRecord> events(List<Claim> claims) {
-        return sessions.autocommit("reading claimed events", connection -> {
+        return connectionRunner.autocommit("reading claimed events", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "queue/read-item-numbers", "queue/read-events");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 long[] entities = numbers(claims, Claim::entityNo);
@@ -302,7 +302,7 @@ public final class PostgresClaims implements Claims {
 
     @Override
     public List<Dead> dead(Collection<Long> instances, int limit) {
-        return sessions.autocommit("listing dead items", connection -> {
+        return connectionRunner.autocommit("listing dead items", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "queue/list-dead", "queue/read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(limit).add(numbers(List.copyOf(instances), Long::longValue));
@@ -319,7 +319,7 @@ public final class PostgresClaims implements Claims {
 
     @Override
     public long requeue(long instance, Optional<List<Long>> items) {
-        return sessions.autocommit("requeueing dead items", connection -> {
+        return connectionRunner.autocommit("requeueing dead items", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/requeue-dead"))) {
                 Parameters.of(statement)
                         .add(instance)
@@ -332,7 +332,7 @@ public final class PostgresClaims implements Claims {
 
     @Override
     public List<Depth> depths(String queue, String tenant, Optional<String> id, int limit) {
-        return sessions.autocommit("reading queue depths", connection -> {
+        return connectionRunner.autocommit("reading queue depths", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "queue/read-depths");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement)

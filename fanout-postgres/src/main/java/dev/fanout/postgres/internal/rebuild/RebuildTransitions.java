@@ -6,7 +6,7 @@ import dev.fanout.Rebuild.State;
 import dev.fanout.StartRefusedException;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
-import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
@@ -39,13 +39,13 @@ final class RebuildTransitions {
     private static final int MAX_LAG_QUERIES = 500;
 
     private final StoreContext storeContext;
-    private final Sessions sessions;
+    private final PooledConnectionRunner connectionRunner;
     private final Statements statements;
     private final AttachStatements attachStatements;
 
     RebuildTransitions(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.sessions = storeContext.sessions();
+        this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();
         this.attachStatements = new AttachStatements(statements);
     }
@@ -56,13 +56,13 @@ final class RebuildTransitions {
     private record BackfillTarget(int attachment, int generation) {}
 
     boolean begin(Order order) {
-        long events = sessions.autocommit("counting events", connection -> {
+        long events = connectionRunner.autocommit("counting events", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/count-history"))) {
                 return MultiResults.of(statement).number();
             }
         });
         String channel = storeContext.channelNames().released();
-        return sessions.<Boolean, RuntimeException>transaction("rebuilding " + order.child(), connection -> {
+        return connectionRunner.<Boolean, RuntimeException>transaction("rebuilding " + order.child(), connection -> {
             update(connection, "jdbc/begin-open");
             LockedChild child = lock(connection, order.child());
             if (child == null || !canStart(order, child)) {
@@ -195,19 +195,20 @@ final class RebuildTransitions {
 
     boolean cancel(String child) {
         String channel = storeContext.channelNames().released();
-        return sessions.<Boolean, RuntimeException>transaction("cancelling the rebuild of " + child, connection -> {
-            update(connection, "jdbc/begin-open");
-            lock(connection, child);
-            boolean cancelled = attachStatements.cancelRebuild(connection, child);
-            if (cancelled) {
-                update(connection, "topology/notify-released", channel);
-            }
-            return cancelled;
-        });
+        return connectionRunner.<Boolean, RuntimeException>transaction(
+                "cancelling the rebuild of " + child, connection -> {
+                    update(connection, "jdbc/begin-open");
+                    lock(connection, child);
+                    boolean cancelled = attachStatements.cancelRebuild(connection, child);
+                    if (cancelled) {
+                        update(connection, "topology/notify-released", channel);
+                    }
+                    return cancelled;
+                });
     }
 
     boolean emptied(Lease lease, Rebuilding rebuild) {
-        return sessions.<Boolean, RuntimeException>transaction(
+        return connectionRunner.<Boolean, RuntimeException>transaction(
                 "checking the reset of " + rebuild.child(), connection -> {
                     update(connection, "jdbc/begin-open");
                     lock(connection, rebuild.child());
@@ -237,14 +238,14 @@ final class RebuildTransitions {
      * transaction rolls back and the serving child continues.
      */
     boolean switchGeneration(Lease lease, Rebuilding rebuild) {
-        if (sessions.autocommit("reading the lag of a rebuild", connection -> lag(connection, rebuild))
+        if (connectionRunner.autocommit("reading the lag of a rebuild", connection -> lag(connection, rebuild))
                 > MAX_SWITCH_LAG) {
             return checkLeaseOnly(lease);
         }
         String channel = storeContext.channelNames().released();
         String generationName = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
         try {
-            return sessions.<Boolean, AbortTransition>transaction(
+            return connectionRunner.<Boolean, AbortTransition>transaction(
                     "switching the generation of " + rebuild.child(), connection -> {
                         update(connection, "jdbc/begin-open");
                         LockedChild serving = lock(connection, rebuild.child());
@@ -277,7 +278,7 @@ final class RebuildTransitions {
 
     /** Only checks the lease and returns false, so that a caller that has lost the lease stops retrying. */
     private boolean checkLeaseOnly(Lease lease) {
-        return sessions.autocommit("checking the lease " + lease.resource(), connection -> {
+        return connectionRunner.autocommit("checking the lease " + lease.resource(), connection -> {
             checkLease(connection, lease);
             return false;
         });
@@ -288,7 +289,7 @@ final class RebuildTransitions {
         String channel = storeContext.channelNames().released();
         String generationName = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
         try {
-            return sessions.<Boolean, AbortTransition>transaction(
+            return connectionRunner.<Boolean, AbortTransition>transaction(
                     "ending the drill of " + rebuild.child(), connection -> {
                         update(connection, "jdbc/begin-open");
                         lock(connection, rebuild.child());

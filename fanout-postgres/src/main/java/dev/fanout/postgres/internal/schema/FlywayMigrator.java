@@ -60,7 +60,7 @@ final class FlywayMigrator {
         String schema = storeContext.schema().value();
         try {
             Flyway.configure(new UnscannableLoader())
-                    .dataSource(new MigrationConnections(storeContext))
+                    .dataSource(new FlywayDataSource(storeContext))
                     .schemas(schema)
                     .defaultSchema(schema)
                     .createSchemas(false)

@@ -4,8 +4,8 @@ package dev.fanout.postgres.internal.schema;
 import dev.fanout.FanoutException;
 import dev.fanout.StartRefusedException;
 import dev.fanout.postgres.MigrationMode;
+import dev.fanout.postgres.internal.jdbc.MissingPrivilegeErrors;
 import dev.fanout.postgres.internal.jdbc.PoolerDetector;
-import dev.fanout.postgres.internal.jdbc.Privileges;
 import dev.fanout.postgres.internal.jdbc.ServerInfo;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
@@ -84,7 +84,7 @@ final class Migrations {
                                 + " script of " + scriptFor(applied),
                         e);
             }
-            throw Privileges.toStartFailure(storeContext, serverInfo.role(), e);
+            throw MissingPrivilegeErrors.toStartFailure(storeContext, serverInfo.role(), e);
         }
     }
 
@@ -97,7 +97,7 @@ final class Migrations {
 
     private void refuseForeignObjects() {
         List<String> found = storeContext
-                .sessions()
+                .connectionRunner()
                 .autocommit(
                         "checking that schema " + schema() + " is empty",
                         connection -> new SchemaChecks(storeContext).column(connection, "schema/foreign-objects"));
@@ -138,12 +138,12 @@ final class Migrations {
 
     private List<AppliedMigration> readHistory(ServerInfo serverInfo) {
         if (!serverInfo.mayUse()) {
-            throw Privileges.refused(storeContext, serverInfo.role(), "usage on schema " + schema());
+            throw MissingPrivilegeErrors.refused(storeContext, serverInfo.role(), "usage on schema " + schema());
         }
         try {
-            return storeContext.sessions().autocommit("reading the schema's history", this::readHistory);
+            return storeContext.connectionRunner().autocommit("reading the schema's history", this::readHistory);
         } catch (FanoutException e) {
-            throw Privileges.toStartFailure(storeContext, serverInfo.role(), e);
+            throw MissingPrivilegeErrors.toStartFailure(storeContext, serverInfo.role(), e);
         }
     }
 
@@ -170,7 +170,7 @@ final class Migrations {
 
     /** Flyway sets the role and the search path for the session, which would leave them on a pooler's shared sessions. */
     private boolean isBehindPooler() {
-        try (Connection connection = new MigrationConnections(storeContext).getConnection()) {
+        try (Connection connection = new FlywayDataSource(storeContext).getConnection()) {
             return PoolerDetector.isProxied(connection);
         } catch (SQLException e) {
             throw SqlFailures.of("migrating schema " + schema(), e);
@@ -196,8 +196,8 @@ final class Migrations {
     private void applyDirectly(ServerInfo serverInfo, List<Migration> wanted, int count) {
         DdlScript script = new DdlScript(storeContext.schema());
         Statements statements = storeContext.statements();
-        storeContext.sessions().sharedTransaction("migrating schema " + schema(), (connection, limit) -> {
-            limit.useForApplication(MigrationConnections.NETWORK_TIMEOUT);
+        storeContext.connectionRunner().sharedTransaction("migrating schema " + schema(), (connection, limit) -> {
+            limit.useForApplication(FlywayDataSource.NETWORK_TIMEOUT);
             limit.options().suspend();
             try (Statement statement = connection.createStatement()) {
                 statement.setEscapeProcessing(false);

@@ -2,7 +2,7 @@
 package dev.fanout.postgres.internal.schema;
 
 import dev.fanout.StartRefusedException;
-import dev.fanout.postgres.internal.jdbc.Privileges;
+import dev.fanout.postgres.internal.jdbc.MissingPrivilegeErrors;
 import dev.fanout.postgres.internal.jdbc.ServerInfo;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
@@ -22,7 +22,7 @@ final class SchemaChecks {
     }
 
     void check(ServerInfo serverInfo) {
-        storeContext.sessions().autocommit("checking the schema", connection -> {
+        storeContext.connectionRunner().autocommit("checking the schema", connection -> {
             checkPrivileges(connection, serverInfo);
             checkSequences(connection);
             return true;
@@ -30,7 +30,7 @@ final class SchemaChecks {
     }
 
     void checkRunner(ServerInfo serverInfo) {
-        storeContext.sessions().autocommit("checking the runner role's privileges", connection -> {
+        storeContext.connectionRunner().autocommit("checking the runner role's privileges", connection -> {
             refuseIfAny(column(connection, "schema/missing-runner-rights"), serverInfo);
             return true;
         });
@@ -42,7 +42,7 @@ final class SchemaChecks {
 
     private void refuseIfAny(List<String> missing, ServerInfo serverInfo) {
         if (!missing.isEmpty()) {
-            throw Privileges.refused(
+            throw MissingPrivilegeErrors.refused(
                     storeContext,
                     serverInfo.role(),
                     String.join(", ", missing) + " in schema "

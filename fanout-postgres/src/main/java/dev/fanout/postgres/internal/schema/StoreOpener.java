@@ -5,14 +5,14 @@ import dev.fanout.FanoutException;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.postgres.MigrationMode;
-import dev.fanout.postgres.internal.jdbc.BoundedConnector;
-import dev.fanout.postgres.internal.jdbc.Privileges;
+import dev.fanout.postgres.internal.jdbc.MissingPrivilegeErrors;
 import dev.fanout.postgres.internal.jdbc.ServerInfo;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StandbyGuard;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.jdbc.TimeLimitedConnector;
 import dev.fanout.postgres.internal.topology.LayoutRegistry;
-import dev.fanout.postgres.internal.topology.SequenceRepair;
+import dev.fanout.postgres.internal.topology.RestoredDatabaseRepair;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout;
 import java.sql.Connection;
@@ -28,7 +28,7 @@ public final class StoreOpener {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
-    private final BoundedConnector pool = new BoundedConnector("opening");
+    private final TimeLimitedConnector pool = new TimeLimitedConnector("opening");
     private final StoreContext storeContext;
     private final Migrations migrations;
     private final SchemaChecks checks;
@@ -61,7 +61,7 @@ public final class StoreOpener {
         ServerInfo serverInfo = ServerInfo.read(storeContext).check();
         migrations.migrateOrValidate(serverInfo);
         checks.check(serverInfo);
-        new SequenceRepair(storeContext).prepare(serverInfo);
+        new RestoredDatabaseRepair(storeContext).prepare(serverInfo);
         return register(serverInfo, declaration);
     }
 
@@ -71,7 +71,7 @@ public final class StoreOpener {
      * promoted.
      */
     private void checkConnectivity() {
-        try (Connection connection = pool.connect(storeContext.sessions()::borrow, CONNECT_TIMEOUT)) {
+        try (Connection connection = pool.connect(storeContext.connectionRunner()::borrow, CONNECT_TIMEOUT)) {
             StandbyGuard.requirePrimary(connection);
         } catch (SQLException e) {
             if (SqlFailures.readOnly(e)) {
@@ -106,12 +106,12 @@ public final class StoreOpener {
     private Layout register(ServerInfo serverInfo, Declaration declaration) {
         try {
             return storeContext
-                    .sessions()
+                    .connectionRunner()
                     .transaction(
                             "registering streams and children",
                             connection -> layoutRegistry.register(connection, declaration));
         } catch (FanoutException e) {
-            throw Privileges.toStartFailure(storeContext, serverInfo.role(), e);
+            throw MissingPrivilegeErrors.toStartFailure(storeContext, serverInfo.role(), e);
         }
     }
 }

@@ -4,7 +4,7 @@ package dev.fanout.postgres.internal.topology;
 import dev.fanout.EntityRef;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
-import dev.fanout.postgres.internal.jdbc.Sessions;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.topology.AttachStatements.LockedStream;
@@ -46,24 +46,24 @@ public final class PostgresAttachments implements Attachments {
             "topology/remove-stream-instances");
 
     private final StoreContext storeContext;
-    private final Sessions sessions;
+    private final PooledConnectionRunner connectionRunner;
     private final Statements statements;
     private final LayoutRegistry layoutRegistry;
     private final AttachStatements attachStatements;
-    private final SequenceRepair sequenceRepair;
+    private final RestoredDatabaseRepair restoredDatabaseRepair;
 
     public PostgresAttachments(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.sessions = storeContext.sessions();
+        this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();
         this.layoutRegistry = new LayoutRegistry(statements);
         this.attachStatements = new AttachStatements(statements);
-        this.sequenceRepair = new SequenceRepair(storeContext);
+        this.restoredDatabaseRepair = new RestoredDatabaseRepair(storeContext);
     }
 
     @Override
     public List<Stored> all() {
-        return sessions.autocommit("reading children", layoutRegistry::children);
+        return connectionRunner.autocommit("reading children", layoutRegistry::children);
     }
 
     @Override
@@ -77,7 +77,7 @@ public final class PostgresAttachments implements Attachments {
 
     @Override
     public List<Holding> holdings(Attachment attachment, long after, int limit) {
-        return sessions.autocommit("listing a child's applied versions", connection -> {
+        return connectionRunner.autocommit("listing a child's applied versions", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "topology/list-applied-versions");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(attachment.no()).add(after).add(limit);
@@ -125,10 +125,10 @@ public final class PostgresAttachments implements Attachments {
     public boolean restored(String cause, boolean certain) {
         return changeAndNotify("beginning another incarnation", connection -> {
             // Before any row lock: a repair waits for the writers, and a writer may be waiting for such a row.
-            sequenceRepair.checkSequences(connection);
+            restoredDatabaseRepair.checkSequences(connection);
             boolean begun = beginIncarnation(connection, cause, certain);
             if (begun) {
-                sequenceRepair.checkAllSequences(connection);
+                restoredDatabaseRepair.checkAllSequences(connection);
                 update(connection, "topology/mark-children-for-rebuild");
                 update(connection, "topology/raise-all-tokens");
                 update(connection, "topology/pull-cursors-back");
@@ -155,9 +155,9 @@ public final class PostgresAttachments implements Attachments {
     }
 
     /** Runs a change in a durable transaction, and notifies all nodes if it changed anything. */
-    private boolean changeAndNotify(String what, Sessions.Step<Boolean, RuntimeException> change) {
+    private boolean changeAndNotify(String what, PooledConnectionRunner.Step<Boolean, RuntimeException> change) {
         String channel = storeContext.channelNames().released();
-        return sessions.<Boolean, RuntimeException>transaction(what, connection -> {
+        return connectionRunner.<Boolean, RuntimeException>transaction(what, connection -> {
             begin(connection);
             boolean changed = change.on(connection);
             if (changed) {
@@ -183,7 +183,7 @@ public final class PostgresAttachments implements Attachments {
     @Override
     public Deletion delete(String stream, int limit) {
         String channel = storeContext.channelNames().released();
-        return sessions.<Deletion, RuntimeException>transaction("deleting stream " + stream, connection -> {
+        return connectionRunner.<Deletion, RuntimeException>transaction("deleting stream " + stream, connection -> {
             begin(connection);
             LockedStream locked = attachStatements.lock(connection, stream);
             return locked == null ? new Deletion.Unknown() : delete(connection, locked.no(), limit, channel);
@@ -250,7 +250,7 @@ public final class PostgresAttachments implements Attachments {
     public Swept sweep(int limit) {
         long rows = remove("sweeping previous attachments", "topology/sweep-predecessors", limit);
         for (int orphan : orphans()) {
-            rows += sessions.<Long, RuntimeException>transaction(
+            rows += connectionRunner.<Long, RuntimeException>transaction(
                     "sweeping attachment " + orphan, connection -> sweep(connection, orphan, limit));
         }
         rows += remove("sweeping leases", "topology/sweep-leases", limit);
@@ -263,7 +263,7 @@ public final class PostgresAttachments implements Attachments {
     }
 
     private List<Integer> orphans() {
-        return sessions.autocommit("finding orphaned attachments", connection -> {
+        return connectionRunner.autocommit("finding orphaned attachments", connection -> {
             List<Integer> found = new ArrayList<>();
             String sql = statements.chain("jdbc/plan-by-index", "topology/find-orphans");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
@@ -305,7 +305,7 @@ public final class PostgresAttachments implements Attachments {
     }
 
     private long remove(String what, String name, int limit) {
-        return sessions.<Long, RuntimeException>transaction(what, connection -> {
+        return connectionRunner.<Long, RuntimeException>transaction(what, connection -> {
             String sql = statements.chain("jdbc/begin-engine", name);
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(storeContext.idleTimeout()).add(limit);

@@ -1,4 +1,4 @@
--- Plans the rest of the transaction by index, without JIT, and for the current table sizes. PlannerSettings sends it in front of every
+-- Plans the rest of the transaction by index, without JIT, and for the current table sizes. PlannerSettingsProxy sends it in front of every
 -- statement that does not choose its own settings. Frequent statements use plan-by-index.sql instead, which reuses one plan.
 -- JIT must be off: a table that can only be scanned gets a huge cost from enable_seqscan.
 -- Parameters: none

@@ -83,6 +83,8 @@ class StatementFilesTest {
         return planAll(
                 database,
                 "fanout-testkit/benchmarks/src/main/resources/dev/fanout/benchmarks",
+                "create-application-table",
+                "track-statements",
                 "hand-create-tables",
                 "hand-create-jobs",
                 "create-hot");

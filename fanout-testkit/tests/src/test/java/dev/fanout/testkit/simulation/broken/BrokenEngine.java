@@ -76,7 +76,7 @@ enum BrokenEngine {
 
     REBUILD_AHEAD_OF_CURSOR(
             "a rebuild replays events that the cursor has yet to deliver",
-            "dev.fanout.internal.rebuild.HistoryReader",
+            "dev.fanout.internal.rebuild.ResumableHistoryLogAdapter",
             "!backfillCutoff.has(record)",
             "true");
 

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.Event;
+import dev.fanout.FanoutException;
+import dev.fanout.Settings;
+import dev.fanout.StreamSpec.Partitioner;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Store;
+import java.util.List;
+
+/** Reads the events of a tenant, in any process. */
+public final class TenantEventReader {
+
+    private final Engine<?> engine;
+
+    public TenantEventReader(Engine<?> engine) {
+        this.engine = engine;
+    }
+
+    /**
+     * Reads the next page of a tenant's events.
+     *
+     * @param after the sequence number of the last event already read
+     * @throws IllegalArgumentException if the stream is unknown or not partitioned by tenant, or {@code after} is
+     *     negative
+     */
+    public List<Event> read(String stream, String tenant, long after) {
+        if (after < 0) {
+            throw new IllegalArgumentException("events of tenant " + tenant + " after number " + after
+                    + ": numbers begin at 1; use 0 for all events");
+        }
+        Store<?> store = engine.requireOpen();
+        Settings settings = engine.engineConfig().settings();
+        return store.tenants()
+                .read(numbering(stream).no(), tenant, after, settings.slabRecords(), settings.slabBytes());
+    }
+
+    private Layout.Stream numbering(String name) {
+        Layout layout = engine.layout().orElseThrow();
+        Layout.Stream stream = layout.stream(name)
+                .orElseThrow(() -> new IllegalArgumentException("there is no stream '" + FanoutException.oneLine(name)
+                        + "'; there are "
+                        + layout.streams().stream().map(Layout.Stream::name).toList()));
+        if (stream.partitioner() != Partitioner.TENANT) {
+            throw new IllegalArgumentException(
+                    "stream '" + name + "' is not partitioned by tenant, and so has no order of a"
+                            + " tenant's events: publish them to one that is, StreamSpec.partitioner(TENANT)");
+        }
+        return stream;
+    }
+}

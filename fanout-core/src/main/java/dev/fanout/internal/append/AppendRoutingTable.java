@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.append;
+
+import dev.fanout.Append;
+import dev.fanout.AppendRefusedException;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.StartRefusedException;
+import dev.fanout.StreamSpec;
+import dev.fanout.spi.Appends.Route;
+import dev.fanout.spi.Layout;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * The routing table for appends: maps entity types and stream names to the stored streams that this process declares.
+ * Immutable.
+ */
+public final class AppendRoutingTable {
+
+    private final Layout layout;
+    private final Map<String, Layout.Stream> byName = new TreeMap<>();
+    private final Map<String, String> parents = new TreeMap<>();
+    private final Map<String, TargetStreams> byType = new HashMap<>();
+    private final Set<String> deleted = new TreeSet<>();
+
+    /** The streams that an append is routed to, and their names. */
+    public record TargetStreams(List<Layout.Stream> streams, Set<String> names) {
+
+        private static final TargetStreams NOWHERE = of(List.of());
+
+        private static TargetStreams of(List<Layout.Stream> streams) {
+            return new TargetStreams(
+                    List.copyOf(streams),
+                    streams.stream().map(Layout.Stream::name).collect(Collectors.toUnmodifiableSet()));
+        }
+
+        /** Returns one route per stream for an entity's events. */
+        public List<Route> routes(EntityRef entity) {
+            if (streams.size() == 1) {
+                return List.of(route(entity, streams.get(0)));
+            }
+            return streams.stream().map(stream -> route(entity, stream)).toList();
+        }
+    }
+
+    private AppendRoutingTable(Layout layout) {
+        this.layout = layout;
+    }
+
+    /**
+     * Builds the routes at startup.
+     *
+     * @throws StartRefusedException if a declared stream is not stored, or is stored with different settings
+     */
+    public static AppendRoutingTable of(List<StreamSpec> declared, Layout layout) {
+        declared.forEach(spec -> checkStored(spec, layout));
+        return refresh(declared, layout);
+    }
+
+    /**
+     * Rebuilds the routes for a changed layout, without validation. An append to a stream that has since been deleted
+     * still succeeds, and its events go only to the history. A stream that another process has recreated under the same
+     * name is used with its stored settings.
+     */
+    public static AppendRoutingTable refresh(List<StreamSpec> declared, Layout layout) {
+        AppendRoutingTable routingTable = new AppendRoutingTable(layout);
+        declared.forEach(routingTable::add);
+        declared.stream()
+                .flatMap(spec -> spec.entityTypes().stream())
+                .forEach(type -> routingTable.byType.computeIfAbsent(type, routingTable::streamsForType));
+        return routingTable;
+    }
+
+    private void add(StreamSpec spec) {
+        Optional<Layout.Stream> stored = layout.stream(spec.name());
+        if (stored.isEmpty()) {
+            deleted.add(spec.name());
+            return;
+        }
+        byName.put(spec.name(), stored.get());
+        layout.feeding(stored.get())
+                .flatMap(link -> layout.stream(link.stream()))
+                .ifPresent(parent -> parents.put(spec.name(), parent.name()));
+    }
+
+    /** Returns the names of declared streams that have been deleted. */
+    public Set<String> deleted() {
+        return Set.copyOf(deleted);
+    }
+
+    private TargetStreams streamsForType(String type) {
+        return TargetStreams.of(byName.values().stream()
+                .filter(stream -> stream.entityTypes().contains(type))
+                .toList());
+    }
+
+    /** Returns whether these routes were built from this layout instance. */
+    @SuppressWarnings("ReferenceEquality") // Runs on every append. An equal, reloaded layout costs one refresh.
+    public boolean isBuiltFrom(Layout now) {
+        return layout == now;
+    }
+
+    /**
+     * Returns the streams that an append is routed to: none if it is history-only or all its streams were deleted.
+     *
+     * @throws AppendRefusedException if the append names an undeclared stream, or matches no stream and is not
+     *     history-only
+     */
+    public TargetStreams of(Append append) {
+        TargetStreams targetStreams = append.streams().isEmpty() ? byEntityType(append) : named(append);
+        if (append.isHistoryOnly()) {
+            checkNoStreams(append);
+            return TargetStreams.NOWHERE;
+        }
+        return targetStreams;
+    }
+
+    private static void checkNoStreams(Append append) {
+        if (!append.streams().isEmpty()) {
+            throw new AppendRefusedException(append + " says historyOnly() and publish("
+                    + String.join(", ", append.streams()) + "): its events go to streams or they don't; leave one out");
+        }
+    }
+
+    /**
+     * Maps stream numbers to names. Omits streams that this process does not declare, because it cannot await their
+     * children.
+     */
+    public Set<String> names(Set<Integer> numbers) {
+        return byName.values().stream()
+                .filter(stream -> numbers.contains(stream.no()))
+                .map(Layout.Stream::name)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    private TargetStreams byEntityType(Append append) {
+        String type = append.entity().type();
+        TargetStreams targetStreams = byType.get(type);
+        if (targetStreams == null && !append.isHistoryOnly()) {
+            throw new AppendRefusedException("entity type '" + type + "' of " + append
+                    + " is carried by no stream (entity types of the streams: " + new TreeSet<>(byType.keySet())
+                    + "): declare it with entities(..), name streams with publish(..), or say historyOnly()");
+        }
+        return targetStreams == null ? TargetStreams.NOWHERE : targetStreams;
+    }
+
+    private TargetStreams named(Append append) {
+        List<Layout.Stream> streams = new ArrayList<>();
+        for (String name : new TreeSet<>(append.streams())) {
+            Layout.Stream stream = byName.get(name);
+            if (deleted.contains(name)) {
+                continue;
+            }
+            if (stream == null) {
+                throw new AppendRefusedException("stream '" + name + "' of " + append
+                        + " is not declared; declared streams: " + byName.keySet());
+            }
+            String parent = parents.get(name);
+            if (parent != null) {
+                throw new AppendRefusedException("stream '" + name + "' of " + append + " is a child of stream '"
+                        + parent + "' and takes no appends: publish to '" + parent + "', and its records follow");
+            }
+            streams.add(stream);
+        }
+        return TargetStreams.of(streams);
+    }
+
+    /** Returns the function that routes a parent stream's events to a child stream. */
+    public static Function<Event, Route> to(Layout.Stream stream) {
+        return event -> route(event.entity(), stream);
+    }
+
+    private static Route route(EntityRef entity, Layout.Stream stream) {
+        return new Route(stream.lane(), stream.no(), PartitionFunction.partition(entity, stream));
+    }
+
+    private static void checkStored(StreamSpec spec, Layout layout) {
+        Layout.Stream stored = layout.stream(spec.name())
+                .orElseThrow(
+                        () -> new StartRefusedException(
+                                "stream '" + spec.name()
+                                        + "' is not stored yet: let one process that declares it reach the database with write access"));
+        if (stored.partitions() != spec.partitions()
+                || stored.partitioner() != spec.partitioner()
+                || !stored.entityTypes().equals(spec.entityTypes())) {
+            throw new StartRefusedException("stream '" + spec.name() + "' is stored with " + stored.partitions()
+                    + " partitions by " + stored.partitioner() + " for " + new TreeSet<>(stored.entityTypes())
+                    + ", declared with " + spec.partitions() + " by " + spec.partitioner() + " for "
+                    + new TreeSet<>(spec.entityTypes())
+                    + ": stored settings win; declare the same, or a stream of another name");
+        }
+    }
+}

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.append;
+
+import dev.fanout.Append;
+import dev.fanout.AppendRefusedException;
+import dev.fanout.Appended;
+import dev.fanout.FanoutInterceptor;
+import dev.fanout.FanoutInterceptor.Delivery;
+import dev.fanout.FanoutInterceptor.Scope;
+import dev.fanout.Outcome;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.runtime.WarningThrottle;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the registered interceptors around a call, and keeps their failures from changing its result. */
+public final class InterceptorChain {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(InterceptorChain.class);
+
+    private final List<FanoutInterceptor> interceptors;
+    private final WarningThrottle warnings;
+
+    public InterceptorChain(List<FanoutInterceptor> interceptors, WarningThrottle warnings) {
+        this.interceptors = List.copyOf(interceptors);
+        this.warnings = warnings;
+    }
+
+    public boolean isEmpty() {
+        return interceptors.isEmpty();
+    }
+
+    /**
+     * Appends with the headers that the interceptors add.
+     *
+     * @param batch the caller's appends
+     * @param planner checks and encodes appends, and writes nothing
+     * @param writer writes a plan
+     * @return the writer's result
+     */
+    public List<Appended> append(
+            List<Append> batch,
+            Function<List<Append>, AppendPlan> planner,
+            Function<AppendPlan, List<Appended>> writer) {
+        List<Scope> scopes = open(interceptor -> interceptor.beforeAppend(List.copyOf(batch)));
+        try {
+            List<Appended> results = writer.apply(plan(batch, scopes, planner));
+            each(scopes, scope -> scope.appended(results));
+            return results;
+        } catch (Throwable failure) {
+            each(scopes, scope -> scope.failed(failure));
+            throw failure;
+        } finally {
+            each(scopes, Scope::close);
+        }
+    }
+
+    private AppendPlan plan(List<Append> batch, List<Scope> scopes, Function<List<Append>, AppendPlan> planner) {
+        List<Append> extended =
+                batch.stream().map(append -> withHeaders(append, scopes)).toList();
+        try {
+            return planner.apply(extended);
+        } catch (AppendRefusedException refusal) {
+            if (extended.equals(batch)) {
+                throw refusal;
+            }
+            // Tracing must not fail an append that is valid without it. An invalid one is refused here again.
+            AppendPlan plain = planner.apply(batch);
+            warnings.warn(
+                    LOG,
+                    "an append left out the headers of interceptors",
+                    "an append leaves out the headers of interceptors, such as the trace context, because with them: {}",
+                    refusal.getMessage());
+            return plain;
+        }
+    }
+
+    private Append withHeaders(Append append, List<Scope> scopes) {
+        Append extended = append;
+        for (Scope scope : scopes) {
+            try {
+                for (var header : scope.headers(append).entrySet()) {
+                    extended = withHeader(extended, header.getKey(), header.getValue(), scope);
+                }
+            } catch (Throwable failure) {
+                warn(scope, failure);
+            }
+        }
+        return extended;
+    }
+
+    private Append withHeader(Append append, String name, String value, Scope scope) {
+        try {
+            return append.headers().containsKey(name) ? append : append.header(name, value);
+        } catch (IllegalArgumentException invalid) {
+            warn(scope, invalid);
+            return append;
+        }
+    }
+
+    /** Calls user code. Returns even an invalid result unchanged: the caller diagnoses it as it does without interceptors. */
+    public <R> R deliver(Delivery delivery, Callable<R> code, Function<R, List<Outcome>> outcomes) throws Exception {
+        List<Scope> scopes = open(interceptor -> interceptor.beforeDelivery(delivery));
+        try {
+            R result = code.call();
+            try {
+                List<Outcome> reported =
+                        outcomes.apply(Objects.requireNonNull(result, "returned null instead of an outcome"));
+                each(scopes, scope -> scope.delivered(reported));
+            } catch (NullPointerException invalid) {
+                each(scopes, scope -> scope.failed(invalid));
+            }
+            return result;
+        } catch (Throwable failure) {
+            each(scopes, scope -> scope.failed(failure));
+            throw failure;
+        } finally {
+            each(scopes, Scope::close);
+        }
+    }
+
+    private List<Scope> open(Function<FanoutInterceptor, @Nullable Scope> opener) {
+        List<Scope> scopes = new ArrayList<>(interceptors.size());
+        for (FanoutInterceptor interceptor : interceptors) {
+            try {
+                Scope scope = opener.apply(interceptor);
+                if (scope != null) {
+                    scopes.add(scope);
+                }
+            } catch (Throwable failure) {
+                warn(interceptor, failure);
+            }
+        }
+        return scopes;
+    }
+
+    private void each(List<Scope> scopes, Consumer<Scope> action) {
+        for (int i = scopes.size() - 1; i >= 0; i--) {
+            try {
+                action.accept(scopes.get(i));
+            } catch (Throwable failure) {
+                warn(scopes.get(i), failure);
+            }
+        }
+    }
+
+    private void warn(Object interceptor, Throwable failure) {
+        String name = interceptor.getClass().getName();
+        warnings.warn(
+                LOG,
+                "interceptor=" + name + " failed",
+                "interceptor={} failed; the intercepted call is not affected",
+                name,
+                failure);
+    }
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.consumer;
+
+import dev.fanout.Consumer;
+import dev.fanout.ConsumerSpec;
+import dev.fanout.FanoutListener;
+import dev.fanout.Settings;
+import dev.fanout.internal.lag.StoredConsumerOutages;
+import dev.fanout.internal.log.QueueItemEventCache;
+import dev.fanout.internal.runtime.AsyncCalls;
+import dev.fanout.internal.runtime.DatabaseOutageTracker;
+import dev.fanout.internal.runtime.WarningThrottle;
+import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.spi.Platform;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+
+/** Manages this process's running consumers, and one {@link ItemClaimer} per queue. Thread-safe. */
+public final class ConsumerManager {
+
+    private final Store<?> store;
+    private final Settings settings;
+    private final FanoutListener listener;
+    private final Platform platform;
+    private final DatabaseOutageTracker databaseOutageTracker;
+    private final StoredConsumerOutages storedConsumerOutages;
+    private final Duration starvedAfter;
+    private final WarningThrottle warnings;
+    private final Predicate<String> isQueue;
+    private final QueueItemEventCache itemEventCache;
+    private final Map<String, ItemClaimer> claimers = new ConcurrentHashMap<>();
+    private final List<RunningConsumer> running = new CopyOnWriteArrayList<>();
+    private final Map<String, DepthMonitor> depthMonitors = new ConcurrentHashMap<>();
+    private final AtomicInteger numbers = new AtomicInteger();
+    private volatile boolean open;
+
+    /**
+     * Creates a registry without consumers.
+     *
+     * @param starvedAfter how long no item may succeed before a queue counts as starved
+     * @param isQueue whether this process declares a child as a queue
+     */
+    public ConsumerManager(
+            Store<?> store,
+            Settings settings,
+            FanoutListener listener,
+            Duration starvedAfter,
+            WarningThrottle warnings,
+            Predicate<String> isQueue,
+            StoredConsumerOutages storedConsumerOutages,
+            DatabaseOutageTracker databaseOutageTracker) {
+        this.store = store;
+        this.settings = settings;
+        this.listener = listener;
+        this.starvedAfter = starvedAfter;
+        this.warnings = warnings;
+        this.isQueue = isQueue;
+        this.storedConsumerOutages = storedConsumerOutages;
+        this.platform = store.platform();
+        this.databaseOutageTracker = databaseOutageTracker;
+        this.itemEventCache = new QueueItemEventCache(store.claims());
+    }
+
+    /** Returns the queue's shared claimer. */
+    public ItemClaimer itemClaimer(String queue) {
+        return claimers.computeIfAbsent(queue, this::open);
+    }
+
+    private ItemClaimer open(String queue) {
+        return new ItemClaimer(queue, store.claims(), settings, platform, itemEventCache, depthMonitor(queue));
+    }
+
+    private DepthMonitor depthMonitor(String queue) {
+        return depthMonitors.computeIfAbsent(
+                queue, name -> new DepthMonitor(name, store, listener, databaseOutageTracker, warnings));
+    }
+
+    /** Records that a child has enqueued items. Ignores children that are not queues. */
+    public void enqueued(String child) {
+        ItemClaimer itemClaimer = claimers.get(child);
+        if (itemClaimer != null) {
+            itemClaimer.enqueued();
+        } else if (isQueue.test(child)) {
+            depthMonitor(child).enqueued();
+        }
+    }
+
+    /** Drops the cached events, and with them each claimer's cached instance queues. */
+    public void invalidateCaches() {
+        itemEventCache.invalidate();
+    }
+
+    /** Starts the consumers that were created before the store was open. */
+    public void opened() {
+        open = true;
+        running.forEach(RunningConsumer::signal);
+    }
+
+    /** Creates a consumer, which starts as soon as the store is open. */
+    public Consumer consume(String queue, ConsumerSpec spec) {
+        RunningConsumer consumer =
+                new RunningConsumer(queue, "consumer/" + queue + "/" + numbers.incrementAndGet(), spec);
+        running.add(consumer);
+        consumer.begin();
+        return consumer;
+    }
+
+    /** Stops all consumers from claiming, without waiting for items in flight. */
+    public void end() {
+        requestStops();
+    }
+
+    private List<CompletableFuture<Boolean>> requestStops() {
+        return running.stream().map(RunningConsumer::end).toList();
+    }
+
+    /**
+     * Stops all consumers, and returns whether every item was settled in time.
+     *
+     * @param deadline when to stop waiting for items in flight, on the platform's clock
+     */
+    public boolean stop(long deadline) {
+        boolean inTime = true;
+        for (CompletableFuture<Boolean> end : requestStops()) {
+            inTime &= platform.await(end, Math.max(0, deadline - platform.nanoTime()));
+        }
+        running.forEach(RunningConsumer::stopWorkers);
+        for (DepthMonitor monitor : depthMonitors.values()) {
+            inTime &= platform.await(monitor.stop(), Math.max(0, deadline - platform.nanoTime()));
+        }
+        return inTime;
+    }
+
+    /** One consumer on the platform's threads. */
+    private final class RunningConsumer implements Consumer {
+
+        private final ItemClaimer itemClaimer;
+        private final ConsumerWorker consumerWorker;
+        private final WorkerRunner workerRunner;
+        private final WorkerRunner renewal;
+        private final Runnable signal = this::signal;
+
+        RunningConsumer(String queue, String name, ConsumerSpec spec) {
+            this.itemClaimer = itemClaimer(queue);
+            ConsumerOutageReporter reporter =
+                    new ConsumerOutageReporter(queue, storedConsumerOutages, starvedAfter, warnings, platform);
+            ItemLeases itemLeases = new ItemLeases(platform, spec.lease(), this::signalRenewal);
+            this.renewal = new WorkerRunner(
+                    platform,
+                    new LeaseRenewer(name + "/leases", itemClaimer, itemLeases, spec.lease(), platform),
+                    databaseOutageTracker);
+            this.consumerWorker =
+                    new ConsumerWorker(name, itemClaimer, spec, settings, platform, reporter, itemLeases, signal);
+            this.workerRunner = new WorkerRunner(platform, consumerWorker, databaseOutageTracker);
+        }
+
+        private void signal() {
+            workerRunner.signal();
+        }
+
+        private void signalRenewal() {
+            renewal.signal();
+        }
+
+        void begin() {
+            itemClaimer.addWakeListener(signal);
+            if (open) {
+                workerRunner.signal();
+            }
+        }
+
+        CompletableFuture<Boolean> end() {
+            CompletableFuture<Boolean> ended = consumerWorker.stop();
+            workerRunner.signal();
+            return ended;
+        }
+
+        void stopWorkers() {
+            itemClaimer.removeWakeListener(signal);
+            CompletableFuture<Void> unused = CompletableFuture.allOf(workerRunner.stop(), renewal.stop());
+        }
+
+        @Override
+        public boolean stop(Duration timeout) {
+            long timeoutNanos = AsyncCalls.nanos(Objects.requireNonNull(timeout, "timeout"));
+            if (platform.isInside()) {
+                throw new IllegalStateException(
+                        "stop() was called by code that the engine is calling, and would wait for itself:"
+                                + " call it on an application thread");
+            }
+            CompletableFuture<Boolean> ended = end();
+            boolean inTime = platform.await(ended, timeoutNanos);
+            if (inTime) {
+                running.remove(this);
+                stopWorkers();
+            }
+            return inTime;
+        }
+    }
+}

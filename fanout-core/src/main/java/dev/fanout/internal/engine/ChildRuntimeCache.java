@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.engine;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.FanoutListener.WakeSource;
+import dev.fanout.internal.append.AppendRoutingTable;
+import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.cursor.ChildRuntime;
+import dev.fanout.internal.cursor.StreamForwarding;
+import dev.fanout.internal.delivery.ChildHealth;
+import dev.fanout.internal.queue.IndexedInstanceCache;
+import dev.fanout.internal.queue.QueueDeliveryFactory;
+import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.internal.topology.LazyGenerationProjection;
+import dev.fanout.internal.topology.UpstreamChain;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Store;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches one {@link ChildRuntime} per child, shared by its partitions until the child's declaration, attachment or
+ * incarnation changes.
+ */
+final class ChildRuntimeCache<T> {
+
+    private final Store<T> store;
+    private final EngineConfig<T> engineConfig;
+    private final ChildRegistry<T> childRegistry;
+    private final Supplier<Layout> layout;
+    private final Consumer<WakeSource> appended;
+    private final Runnable unknownFilterHandler;
+    private final Map<String, CachedRuntime<T>> runtimes = new ConcurrentHashMap<>();
+
+    private record CachedRuntime<T>(Resource.PartitionResource<T> child, ChildRuntime<T> childRuntime) {
+
+        /** Ignores the partition, because all partitions share the runtime. */
+        boolean matches(Resource.PartitionResource<T> other) {
+            return child.spec() == other.spec()
+                    && child.attachment().equals(other.attachment())
+                    && child.incarnation() == other.incarnation();
+        }
+    }
+
+    /**
+     * Creates an empty cache.
+     *
+     * @param layout supplies the latest layout
+     * @param appended called when a child has written rows to the outbox
+     * @param unknownFilterHandler called when an instance uses a filter function that is not registered in this process
+     */
+    ChildRuntimeCache(
+            Store<T> store,
+            EngineConfig<T> engineConfig,
+            ChildRegistry<T> childRegistry,
+            Supplier<Layout> layout,
+            Consumer<WakeSource> appended,
+            Runnable unknownFilterHandler) {
+        this.store = store;
+        this.engineConfig = engineConfig;
+        this.childRegistry = childRegistry;
+        this.layout = layout;
+        this.appended = appended;
+        this.unknownFilterHandler = unknownFilterHandler;
+    }
+
+    ChildRuntime<T> of(Resource.PartitionResource<T> child) {
+        return runtimes.compute(
+                        child.attachment().child(),
+                        (name, known) -> known != null && known.matches(child)
+                                ? known
+                                : new CachedRuntime<>(child, create(child)))
+                .childRuntime();
+    }
+
+    /** Drops all runtimes and the queue subscriptions that they have cached. */
+    void clear() {
+        runtimes.clear();
+    }
+
+    private ChildRuntime<T> create(Resource.PartitionResource<T> child) {
+        ChildSpec<T> spec = child.spec();
+        QueueDeliveryFactory deliveryFactory =
+                spec.kind() == ChildSpec.Kind.QUEUE ? deliveryFactory(child.attachment()) : null;
+        ChildSpec<T> generationSpec =
+                LazyGenerationProjection.of(spec, child.attachment().generation());
+        Supplier<ChildFilter> pathFilter =
+                () -> UpstreamChain.requireComplete(spec, engineConfig, childRegistry, layout.get())
+                        .childFilter();
+        return new ChildRuntime<>(
+                generationSpec,
+                engineConfig.childFilter(spec),
+                pathFilter,
+                new ChildHealth(),
+                streamForwarding(spec),
+                deliveryFactory,
+                child.incarnation(),
+                DeliveryInterceptorDecorator.child(engineConfig.interceptorChain(), generationSpec, false),
+                DeliveryInterceptorDecorator.child(engineConfig.interceptorChain(), generationSpec, true));
+    }
+
+    /** Forwarded events reach the outbox with the checkpoint, so the local relay is woken without a notification. */
+    private @Nullable StreamForwarding streamForwarding(ChildSpec<T> spec) {
+        String target = spec.target();
+        return target == null
+                ? null
+                : new StreamForwarding(
+                        AppendRoutingTable.to(layout.get().stream(target).orElseThrow()),
+                        () -> appended.accept(WakeSource.LOCAL));
+    }
+
+    private QueueDeliveryFactory deliveryFactory(Layout.Attachment queue) {
+        int partitions = layout.get().stream(queue.stream()).orElseThrow().partitions();
+        IndexedInstanceCache instanceCache = new IndexedInstanceCache(
+                queue.child(), store.queues(), engineConfig.instanceFilters(), engineConfig.codec());
+        return new QueueDeliveryFactory(
+                queue,
+                partitions,
+                instanceCache,
+                engineConfig.settings(),
+                engineConfig.memoryBudget(),
+                engineConfig.listener(),
+                unknownFilterHandler,
+                engineConfig.warnings());
+    }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.engine;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.ConsumerSpec;
+import dev.fanout.Event;
+import dev.fanout.FanoutInterceptor.Delivery;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.append.InterceptorChain;
+import dev.fanout.internal.topology.LazyGenerationProjection;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Wraps the user code of one child in the interceptors. Without interceptors, every method returns its argument. The
+ * wrappers serve deliveries only: they hide {@code reset} and any other interface of the projection.
+ */
+public final class DeliveryInterceptorDecorator {
+
+    private static final ClassValue<Boolean> PLAIN_BATCHES = overrides(Projection.class, List.class);
+    private static final ClassValue<Boolean> TRANSACTIONAL_BATCHES =
+            overrides(TransactionalProjection.class, List.class, Object.class);
+
+    private final InterceptorChain interceptorChain;
+    private final String child;
+    private final String source;
+    private final boolean fromHistory;
+
+    private record InterceptedDelivery(String child, String source, List<Event> events, boolean fromHistory)
+            implements Delivery {}
+
+    private DeliveryInterceptorDecorator(
+            InterceptorChain interceptorChain, String child, String source, boolean fromHistory) {
+        this.interceptorChain = interceptorChain;
+        this.child = child;
+        this.source = source;
+        this.fromHistory = fromHistory;
+    }
+
+    /** Returns a spec that holds the intercepted projection of a child, and none of its options. */
+    static <T> ChildSpec<T> child(InterceptorChain interceptorChain, ChildSpec<T> spec, boolean fromHistory) {
+        if (interceptorChain.isEmpty() || LazyGenerationProjection.projectionOf(spec) == null) {
+            return spec;
+        }
+        var calls = new DeliveryInterceptorDecorator(
+                interceptorChain, spec.name(), String.valueOf(spec.stream()), fromHistory);
+        ChildSpec<T> named = ChildSpec.named(spec.name());
+        Projection plain = spec.projection();
+        return plain != null
+                ? named.projection(calls.wrap(plain))
+                : named.transactional(calls.wrap(Objects.requireNonNull(spec.transactional())));
+    }
+
+    public static ConsumerSpec consumer(InterceptorChain interceptorChain, String queue, ConsumerSpec spec) {
+        if (interceptorChain.isEmpty()) {
+            return spec;
+        }
+        var calls = new DeliveryInterceptorDecorator(interceptorChain, queue, queue, false);
+        ConsumerSpec.Handler target = spec.handler();
+        return new ConsumerSpec(
+                item -> interceptorChain.deliver(
+                        calls.call(List.of(item.event())), () -> target.handle(item), List::of),
+                spec.concurrency(),
+                spec.lease(),
+                spec.tenant(),
+                spec.instance());
+    }
+
+    private Projection wrap(Projection target) {
+        return new Projection() {
+            @Override
+            public Outcome apply(Event event) throws Exception {
+                return interceptorChain.deliver(call(List.of(event)), () -> target.apply(event), List::of);
+            }
+
+            @Override
+            public List<Outcome> apply(List<Event> batch) throws Exception {
+                return PLAIN_BATCHES.get(classOf(target))
+                        ? interceptorChain.deliver(call(batch), () -> target.apply(batch), List::copyOf)
+                        : Projection.super.apply(batch);
+            }
+        };
+    }
+
+    private <T> TransactionalProjection<T> wrap(TransactionalProjection<T> target) {
+        return new TransactionalProjection<>() {
+            @Override
+            public Outcome apply(Event event, T tx) throws Exception {
+                return interceptorChain.deliver(call(List.of(event)), () -> target.apply(event, tx), List::of);
+            }
+
+            @Override
+            public List<Outcome> apply(List<Event> batch, T tx) throws Exception {
+                return TRANSACTIONAL_BATCHES.get(classOf(target))
+                        ? interceptorChain.deliver(call(batch), () -> target.apply(batch, tx), List::copyOf)
+                        : TransactionalProjection.super.apply(batch, tx);
+            }
+        };
+    }
+
+    private Delivery call(List<Event> events) {
+        return new InterceptedDelivery(child, source, List.copyOf(events), fromHistory);
+    }
+
+    private static Class<?> classOf(Object projection) {
+        try {
+            return (projection instanceof LazyGenerationProjection<?> lazyGenerationProjection
+                            ? lazyGenerationProjection.opened()
+                            : projection)
+                    .getClass();
+        } catch (Exception unopened) {
+            // The generation's own batch method tries again, and reports the failure.
+            return projection.getClass();
+        }
+    }
+
+    private static ClassValue<Boolean> overrides(Class<?> declarer, Class<?>... parameters) {
+        return new ClassValue<>() {
+            @Override
+            protected Boolean computeValue(Class<?> type) {
+                try {
+                    return type.getMethod("apply", parameters).getDeclaringClass() != declarer;
+                } catch (NoSuchMethodException | LinkageError unknown) {
+                    // Calling the batch method is correct for every projection.
+                    return true;
+                }
+            }
+        };
+    }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.queue;
+
+import dev.fanout.FanoutListener;
+import dev.fanout.Settings;
+import dev.fanout.internal.delivery.BatchDelivery;
+import dev.fanout.internal.delivery.CursorState;
+import dev.fanout.internal.delivery.ProjectionInvoker;
+import dev.fanout.internal.log.CursorStoreAccess;
+import dev.fanout.internal.log.MemoryBudget;
+import dev.fanout.internal.runtime.WarningThrottle;
+import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Platform;
+
+/**
+ * The state that all partitions of a queue share on one node.
+ *
+ * @param partitions the number of partitions of the queue's stream
+ * @param unknownFilterHandler called when instances use filter functions that are not registered here
+ * @param warnings limits warnings that can occur once per entity or instance
+ */
+public record QueueDeliveryFactory(
+        Attachment attachment,
+        int partitions,
+        IndexedInstanceCache instanceCache,
+        Settings settings,
+        MemoryBudget memoryBudget,
+        FanoutListener listener,
+        Runnable unknownFilterHandler,
+        WarningThrottle warnings)
+        implements BatchDelivery.Factory {
+
+    @Override
+    public <T> BatchDelivery<T> create(
+            ChildFilter childFilter,
+            ProjectionInvoker projectionInvoker,
+            CursorState<T> cursorState,
+            CursorStoreAccess<T> cursorStoreAccess,
+            Platform platform) {
+        return new QueueDelivery<>(this, childFilter, cursorState, cursorStoreAccess, platform);
+    }
+}

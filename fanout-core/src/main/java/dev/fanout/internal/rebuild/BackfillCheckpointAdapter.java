@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.rebuild;
+
+import dev.fanout.EntityRef;
+import dev.fanout.spi.Cursors;
+import dev.fanout.spi.Layout.Attachment;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Translates the checkpoints of a backfill into changes to the child's gates and parked events. The child's cursor
+ * stays at the position where log delivery will resume. Each checkpoint still writes a row to the checkpoint table, so
+ * that lost or conflicting checkpoints are detected as usual.
+ *
+ * @param <T> the store's transaction handle
+ */
+final class BackfillCheckpointAdapter<T> implements Cursors<T> {
+
+    private final Cursors<T> cursors;
+    private final ResumableHistoryLogAdapter reader;
+
+    private @Nullable Cursor stored;
+    private Cursor at = Cursor.START;
+    private long applied;
+
+    BackfillCheckpointAdapter(Cursors<T> cursors, ResumableHistoryLogAdapter reader) {
+        this.cursors = cursors;
+        this.reader = reader;
+    }
+
+    /** Returns the number of events applied since the last call. */
+    long takeApplied() {
+        long since = applied;
+        applied = 0;
+        return since;
+    }
+
+    /**
+     * Returns the position in the history. Restarts from the stored progress if the last checkpoint is not this
+     * object's.
+     */
+    @Override
+    public Cursor cursor(Attachment attachment, int partition) {
+        Cursor now = cursors.cursor(attachment, partition);
+        if (!now.equals(stored)) {
+            // MUST precede the assignment to stored, so that a failed restart is repeated.
+            at = new Cursor(0, reader.restart(now.position()), Counts.NONE);
+            stored = now;
+        }
+        return at;
+    }
+
+    /** Loads the previous owner's progress, unless it is already loaded. */
+    void begin(Attachment attachment, int partition) {
+        if (stored == null) {
+            cursor(attachment, partition);
+        }
+    }
+
+    /** Returns the last checkpoint that this object read or wrote. */
+    Cursor lastCheckpoint() {
+        return stored == null ? Cursor.START : stored;
+    }
+
+    /** Makes the next step restart from the stored progress. */
+    void invalidate() {
+        stored = null;
+    }
+
+    @Override
+    public Map<Long, Gate> gates(Attachment attachment, Collection<Long> entities) {
+        return cursors.gates(attachment, entities);
+    }
+
+    /** Not needed here: the whole history is a replay, unless the rebuild repeats side effects. */
+    @Override
+    public Earlier earlier(Attachment attachment, int partition, Collection<Long> entities) {
+        return Earlier.NOTHING;
+    }
+
+    @Override
+    public void delivered(Attachment attachment, Map<Long, Long> versions) {
+        // Nothing to record: these events are replays now and on redelivery.
+    }
+
+    @Override
+    public void advance(Advance step) {
+        Advance written = written(step);
+        cursors.advance(written);
+        committed(step, written);
+    }
+
+    @Override
+    public boolean advance(String child, Delivery<T> delivery) throws Exception {
+        Advance[] steps = new Advance[2];
+        boolean committed = cursors.advance(child, tx -> {
+            Advance step = delivery.in(tx);
+            steps[0] = step;
+            steps[1] = step == null ? null : written(step);
+            return steps[1];
+        });
+        if (committed) {
+            committed(steps[0], steps[1]);
+        }
+        return committed;
+    }
+
+    private Advance written(Advance step) {
+        Cursor from = lastCheckpoint();
+        return new Advance(
+                step.lease(),
+                step.attachment(),
+                step.partition(),
+                from,
+                from.next(from.position(), Counts.NONE),
+                step.gates(),
+                step.passed(),
+                ofHistory(step.parking()),
+                List.of(),
+                Optional.empty());
+    }
+
+    private void committed(Advance step, Advance written) {
+        stored = written.to();
+        at = step.to();
+        applied += step.to().counts().minus(step.from().counts()).applied();
+    }
+
+    /**
+     * History events have no log position. They get one that no log reaches, so the cursor never passes or counts them.
+     */
+    private Parking ofHistory(Parking parking) {
+        List<Aside> parkedRecords = parking.parked().stream()
+                .map(one -> new Aside(one.entityNo(), one.version(), Aside.OF_HISTORY + one.version(), one.replayed()))
+                .toList();
+        return new Parking(parking.blocked(), parkedRecords, parking.freed());
+    }
+
+    @Override
+    public Duration patience(T tx) {
+        return cursors.patience(tx);
+    }
+
+    @Override
+    public Gate gate(Attachment attachment, EntityRef entity) {
+        return cursors.gate(attachment, entity);
+    }
+}

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.rebuild;
+
+import dev.fanout.Rebuild.State;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.spi.Layout.Rebuilding;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a child's partition: backfills it from the history if a rebuild is in progress, then delegates to its cursor.
+ * <p>Because one worker does both, a rebuild needs no extra ownership. The partition's lease determines the node, its
+ * epoch determines the rebuild, and one worker delivers each entity's events, first from the history and then from the
+ * log. A rebuild is as parallel as the child, since entities are hashed across the stream's partitions.
+ * <p>States: waiting (the derived store is being reset) → backfilling → live. Cancelling the rebuild makes the
+ * partition live from its current position.
+ */
+public final class BackfillThenCursorWorker implements Worker {
+
+    private static final Duration WAIT = Duration.ofMillis(50);
+
+    private Worker cursor;
+    private final Supplier<Optional<Rebuilding>> rebuild;
+    private final BackfillFactory backfillFactory;
+    private final Activation activation;
+    private @Nullable PartitionBackfill<?> partitionBackfill;
+    private boolean backfilled;
+    private boolean live;
+
+    /** Creates the backfill of the partition. */
+    @FunctionalInterface
+    public interface BackfillFactory {
+
+        /**
+         * Creates the backfill for a rebuild.
+         *
+         * @throws Exception if the generation cannot be opened; the worker retries
+         */
+        PartitionBackfill<?> of(Rebuilding rebuild) throws Exception;
+    }
+
+    /** Prepares the partition for delivery from the log. */
+    @FunctionalInterface
+    public interface Activation {
+
+        /**
+         * Switches readers to the generation, or makes the partition trail the serving one.
+         *
+         * @return the worker that delivers from now on; null for a cancelled generation, until its owner is stopped
+         * @throws Exception on failure; the worker retries
+         */
+        @Nullable
+        Worker begin(Worker cursor) throws Exception;
+    }
+
+    /**
+     * Creates the worker of a partition.
+     *
+     * @param rebuild supplies the attachment's rebuild, as of this node's latest layout
+     */
+    public BackfillThenCursorWorker(
+            Worker cursor,
+            Supplier<Optional<Rebuilding>> rebuild,
+            BackfillFactory backfillFactory,
+            Activation activation) {
+        this.cursor = cursor;
+        this.rebuild = rebuild;
+        this.backfillFactory = backfillFactory;
+        this.activation = activation;
+    }
+
+    @Override
+    public String name() {
+        return cursor.name();
+    }
+
+    @Override
+    public NextStep step() throws Exception {
+        if (live) {
+            return cursor.step();
+        }
+        Optional<Rebuilding> now = rebuild.get();
+        if (now.isPresent() && !backfilled) {
+            return now.get().state() == State.EMPTYING ? NextStep.idleFor(WAIT) : backfill(now.get());
+        }
+        Worker next = activation.begin(cursor);
+        if (next == null) {
+            return NextStep.idleFor(WAIT);
+        }
+        cursor = next;
+        partitionBackfill = null;
+        live = true;
+        return NextStep.NOW;
+    }
+
+    @Override
+    public void finish() {
+        cursor.finish();
+    }
+
+    private NextStep backfill(Rebuilding now) throws Exception {
+        PartitionBackfill<?> known = partitionBackfill;
+        if (known == null) {
+            known = backfillFactory.of(now);
+            partitionBackfill = known;
+        }
+        NextStep next = known.step();
+        backfilled = known.isComplete();
+        return backfilled ? NextStep.NOW : next;
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.consumer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.internal.consumer.RoundRobinInstanceSelector.ClaimMode;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Claims.Line;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class RoundRobinInstanceSelectorTest {
+
+    private static final Line A = line(1);
+    private static final Line B = line(2);
+    private static final Line C = line(3);
+
+    private final RoundRobinInstanceSelector instanceSelector = new RoundRobinInstanceSelector();
+
+    @Test
+    void a_line_that_was_only_empty_is_claimed_from_like_a_plain_one_once_more() {
+        instanceSelector.found(List.of(A, B));
+        instanceSelector.claimed(instanceSelector.next(ClaimMode.BULK, 10), List.of(), false, ClaimMode.BULK);
+
+        List<Line> odd = instanceSelector.next(ClaimMode.BULK_RETRY, 10);
+        assertThat(odd).containsExactlyInAnyOrder(A, B);
+        instanceSelector.claimed(odd, List.of(item(A)), false, ClaimMode.BULK_RETRY);
+
+        assertThat(instanceSelector.next(ClaimMode.SINGLE, 10))
+                .as("what gave nothing")
+                .containsExactly(B);
+        instanceSelector.settled(A);
+        assertThat(instanceSelector.next(ClaimMode.BULK, 10)).containsExactly(A);
+    }
+
+    @Test
+    void a_line_that_gives_nothing_is_looked_at_by_itself_however_much_others_give() {
+        instanceSelector.found(List.of(A, B, C));
+        instanceSelector.claimed(instanceSelector.next(ClaimMode.BULK, 10), List.of(), false, ClaimMode.BULK);
+
+        instanceSelector.claimed(
+                instanceSelector.next(ClaimMode.BULK_RETRY, 1), List.of(item(B)), true, ClaimMode.BULK_RETRY);
+        instanceSelector.claimed(
+                instanceSelector.next(ClaimMode.BULK_RETRY, 1), List.of(item(C)), true, ClaimMode.BULK_RETRY);
+        instanceSelector.claimed(
+                instanceSelector.next(ClaimMode.BULK_RETRY, 1), List.of(), false, ClaimMode.BULK_RETRY);
+
+        assertThat(instanceSelector.next(ClaimMode.SINGLE, 1)).containsExactly(A);
+    }
+
+    @Test
+    void a_line_in_which_nothing_is_found_either_way_is_forgotten() {
+        instanceSelector.found(List.of(A));
+        for (ClaimMode claimMode : List.of(ClaimMode.BULK, ClaimMode.BULK_RETRY, ClaimMode.SINGLE)) {
+            List<Line> lines = instanceSelector.next(claimMode, 1);
+            assertThat(lines).containsExactly(A);
+            instanceSelector.claimed(lines, List.of(), false, claimMode);
+        }
+        assertThat(Stream.of(ClaimMode.values()).flatMap(claimMode -> instanceSelector.next(claimMode, 1).stream()))
+                .isEmpty();
+    }
+
+    private static Line line(long no) {
+        return new Line(no, "default", "line-" + no);
+    }
+
+    private static Claim item(Line line) {
+        return new Claim(line.no(), 1, 1, 1, 1, 0);
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.lookahead;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class ProjectionCallSizerTest {
+
+    private final ProjectionCallSizer projectionCallSizer = new ProjectionCallSizer();
+
+    @Test
+    void a_child_that_takes_its_time_for_each_event_gets_them_one_by_one() {
+        calls(100, 0, 1_000);
+
+        int several = 0;
+        for (int i = 0; i < 100; i++) {
+            several += projectionCallSizer.size() > 1 ? 1 : 0;
+            calls(1, 0, 1_000);
+        }
+        assertThat(several).as("calls that try more").isBetween(1, 15);
+    }
+
+    @Test
+    void one_that_takes_it_for_each_call_gets_as_many_as_do_not_double_that() {
+        calls(20, 10_000, 50);
+
+        assertThat(projectionCallSizer.size()).isBetween(100, 200);
+    }
+
+    @Test
+    void nobody_waits_for_calls_that_are_over_in_no_time() {
+        calls(20, 0, 10);
+
+        assertThat(projectionCallSizer.size()).isBetween(5, 10);
+    }
+
+    @Test
+    void a_call_that_happened_to_take_long_is_forgotten() {
+        calls(20, 10_000, 50);
+        projectionCallSizer.recordDuration(projectionCallSizer.size(), micros(3_000_000));
+        assertThat(projectionCallSizer.size()).isLessThan(10);
+
+        calls(30, 10_000, 50);
+        assertThat(projectionCallSizer.size()).isBetween(100, 200);
+    }
+
+    @Test
+    void nor_does_a_single_event_that_happened_to_take_long_decide_on_all_that_follow() {
+        calls(20, 0, 1_000);
+        projectionCallSizer.recordDuration(1, micros(300_000));
+
+        for (int i = 0; i < 20; i++) {
+            assertThat(projectionCallSizer.size()).isLessThanOrEqualTo(2);
+            calls(1, 0, 1_000);
+        }
+        projectionCallSizer.recordDuration(1, micros(2_000));
+        projectionCallSizer.recordDuration(1, micros(4_000));
+        projectionCallSizer.recordDuration(1, micros(8_000));
+        calls(40, 0, 1_000);
+        assertThat(projectionCallSizer.size()).isLessThanOrEqualTo(2);
+    }
+
+    private void calls(int number, int call, int each) {
+        for (int i = 0; i < number; i++) {
+            projectionCallSizer.recordDuration(
+                    projectionCallSizer.size(), micros(call + projectionCallSizer.size() * each));
+        }
+    }
+
+    private static long micros(int micros) {
+        return Duration.ofNanos(1_000L * micros).toNanos();
+    }
+}

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.cluster;
+
+import dev.fanout.Status;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.spi.Cursors.Cursor;
+import dev.fanout.spi.Distances;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads lag and status from the public monitoring views, and stores the latest failures. */
+public final class PostgresLagStore implements Distances {
+
+    private final StoreContext storeContext;
+    private final PooledConnectionRunner connectionRunner;
+    private final Statements statements;
+    private final PipelinedTransactions transactions;
+
+    public PostgresLagStore(StoreContext storeContext) {
+        this.storeContext = storeContext;
+        this.connectionRunner = storeContext.connectionRunner();
+        this.statements = storeContext.statements();
+        this.transactions = new PipelinedTransactions(connectionRunner);
+    }
+
+    @Override
+    public Reading read() {
+        return connectionRunner.autocommit("reading the lag", this::read);
+    }
+
+    private Reading read(Connection connection) throws SQLException {
+        try (PreparedStatement statement =
+                        connection.prepareStatement(statements.chain("jdbc/plan-by-index", "cluster/read-lag"));
+                ResultSet row = MultiResults.of(statement).skip(1).rows()) {
+            List<Lane> lanes = new ArrayList<>();
+            List<Place> places = new ArrayList<>();
+            List<Hosts> hosts = new ArrayList<>();
+            Optional<Instant> historyFrom = Optional.empty();
+            while (row.next()) {
+                if (row.getString("child") == null) {
+                    lanes.add(lane(row));
+                    historyFrom = Optional.ofNullable(row.getObject("history_from", Long.class))
+                            .map(EventRowMapper::instant);
+                } else {
+                    places.add(place(row));
+                    if (row.getInt("no") == 0 && !row.getBoolean("paused")) {
+                        hosts.add(hosts(row));
+                    }
+                }
+            }
+            return new Reading(lanes, places, historyFrom, hosts);
+        }
+    }
+
+    private static Lane lane(ResultSet row) throws SQLException {
+        return new Lane(
+                row.getInt("no"),
+                row.getLong("due"),
+                orZero(row, "age"),
+                duration(row, "silence"),
+                orZero(row, "asleep"),
+                orZero(row, "took"));
+    }
+
+    private static Place place(ResultSet row) throws SQLException {
+        return new Place(
+                row.getString("child"),
+                row.getString("stream"),
+                row.getInt("no"),
+                row.getLong("head"),
+                new Cursor(row.getLong("step"), row.getLong("position"), counts(row)),
+                row.getBoolean("needs_rebuild"),
+                row.getLong("due"),
+                orZero(row, "age"),
+                orZero(row, "took"),
+                failure(row),
+                drill(row),
+                new OfHistory(row.getLong("unfilled"), row.getLong("examined"), row.getLong("parked_of_history")));
+    }
+
+    private static Hosts hosts(ResultSet row) throws SQLException {
+        return new Hosts(
+                row.getString("child"), row.getInt("nodes"), row.getLong("heartbeats"), orZero(row, "lease_length"));
+    }
+
+    private static Counts counts(ResultSet row) throws SQLException {
+        return new Counts(
+                row.getLong("applied"),
+                row.getLong("gated"),
+                row.getLong("skipped"),
+                row.getLong("filtered"),
+                row.getLong("parked"),
+                row.getLong("discarded"),
+                row.getLong("lost"));
+    }
+
+    private static Optional<Status.Failure> failure(ResultSet row) throws SQLException {
+        String cause = row.getString("cause");
+        return cause == null
+                ? Optional.empty()
+                : Optional.of(
+                        new Status.Failure(Instant.EPOCH.plus(row.getLong("failed_at"), ChronoUnit.MICROS), cause));
+    }
+
+    private static Optional<Status.Drill> drill(ResultSet row) throws SQLException {
+        Optional<String> difference = Optional.ofNullable(row.getString("difference"));
+        return Optional.ofNullable(row.getObject("drilled_at", Long.class))
+                .map(at -> new Status.Drill(EventRowMapper.instant(at), difference));
+    }
+
+    private static Duration orZero(ResultSet row, String column) throws SQLException {
+        return duration(row, column).orElse(Duration.ZERO);
+    }
+
+    private static Optional<Duration> duration(ResultSet row, String column) throws SQLException {
+        long micros = row.getLong(column);
+        return row.wasNull() ? Optional.empty() : Optional.of(Duration.of(micros, ChronoUnit.MICROS));
+    }
+
+    @Override
+    public void failed(List<Failed> failures) {
+        transactions.run("storing failures", (connection, opening, openingResults) -> {
+            String sql = statements.chain(opening, "cluster/store-failures");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(failures.stream().mapToInt(Failed::attachment).toArray())
+                        .add(failures.stream().mapToInt(Failed::partition).toArray())
+                        .addCauses(failures.stream().map(Failed::cause).toArray(String[]::new));
+                return statement.execute();
+            }
+        });
+    }
+}

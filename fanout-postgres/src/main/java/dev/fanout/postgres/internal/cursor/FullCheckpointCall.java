@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.cursor;
+
+import dev.fanout.postgres.internal.append.SingleEntityAppendCall;
+import dev.fanout.postgres.internal.cursor.MultiCheckpointCall.Verdict;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Appends.Route;
+import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Aside;
+import dev.fanout.spi.Cursors.Blocked;
+import dev.fanout.spi.Cursors.Forward;
+import dev.fanout.spi.Cursors.Freed;
+import dev.fanout.spi.ForgottenException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Writes a checkpoint that changes more than the cursor and gates. Sends only the statements it needs, in one round
+ * trip.
+ *
+ * <p>{@code advance-one.sql} fences, compares and writes, as for every checkpoint. Forwarding comes after it, so that
+ * the transaction has an id before it draws outbox ids. Lost events are recorded before it, to keep the lock order used
+ * when an epoch ends: attachment first, then leases.
+ */
+final class FullCheckpointCall {
+
+    private final StoreContext storeContext;
+    private final Advance checkpoint;
+    private final MultiCheckpointCall cursor;
+    private final List<Blocked> blocked;
+    private final List<Aside> parked;
+    private final List<Freed> freed;
+    private final List<Long> unblocked;
+    private final List<Forward> forwarded;
+    private final EnqueueStatementCollector enqueued;
+
+    FullCheckpointCall(StoreContext storeContext, Advance checkpoint) {
+        this.storeContext = storeContext;
+        this.checkpoint = checkpoint;
+        this.cursor = new MultiCheckpointCall(storeContext, List.of(checkpoint), MultiCheckpointCall.Wait.UNBOUND);
+        this.blocked = checkpoint.parking().blocked();
+        this.parked = checkpoint.parking().parked();
+        this.freed = checkpoint.parking().freed();
+        this.unblocked =
+                freed.stream().filter(Freed::unblocked).map(Freed::entityNo).toList();
+        this.forwarded = checkpoint.forwarded().stream()
+                .sorted(Comparator.comparingLong(Forward::position))
+                .toList();
+        this.enqueued = new EnqueueStatementCollector(checkpoint);
+    }
+
+    /**
+     * Sends the statements and checks their results, starting with the fence.
+     *
+     * @param opening the name of the statement to send first
+     * @param openingParameters its parameters
+     * @param openingResults the number of results that it returns
+     */
+    void run(Connection connection, String opening, List<String> openingParameters, int openingResults)
+            throws SQLException {
+        List<String> names = names(opening);
+        String sql = storeContext.statements().chain(names.toArray(String[]::new));
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            bind(connection, statement, openingParameters);
+            checkResults(MultiResults.of(statement).skip(openingResults - 1), names);
+        }
+    }
+
+    private List<String> names(String opening) {
+        List<String> names = new ArrayList<>();
+        names.add(opening);
+        addIf(recordsLoss(), "cursor/mark-rebuild", names);
+        names.add("cursor/advance-one");
+        addIf(!blocked.isEmpty(), "cursor/park-entities", names);
+        addIf(!parked.isEmpty(), "cursor/park-events", names);
+        addIf(!forwarded.isEmpty(), "cursor/forward", names);
+        addIf(!forwarded.isEmpty(), "cursor/wake-relay", names);
+        addIf(!freed.isEmpty(), "cursor/remove-parked-events", names);
+        addIf(!unblocked.isEmpty(), "cursor/unpark-entities", names);
+        names.addAll(enqueued.names());
+        return names;
+    }
+
+    private boolean recordsLoss() {
+        return checkpoint.to().counts().lost() > checkpoint.from().counts().lost();
+    }
+
+    private static void addIf(boolean needed, String name, List<String> names) {
+        if (needed) {
+            names.add(name);
+        }
+    }
+
+    private void checkResults(MultiResults multiResults, List<String> names) throws SQLException {
+        Verdict verdict = Verdict.FENCED;
+        long forwardedCount = forwarded.size();
+        for (String name : names.subList(1, names.size())) {
+            multiResults.skip(1);
+            switch (name) {
+                case "cursor/advance-one" ->
+                    verdict = cursor.verdicts(multiResults.rows()).get(0);
+                case "cursor/forward" -> forwardedCount = multiResults.number();
+                default -> {}
+            }
+        }
+        GroupCommitCheckpointWriter.check(verdict, checkpoint);
+        if (forwardedCount < forwarded.size()) {
+            throw new ForgottenException("the cursor of child "
+                    + checkpoint.attachment().child() + ", partition "
+                    + checkpoint.partition() + " was to forward " + forwarded.size()
+                    + " records, of which the log holds only "
+                    + forwardedCount + ": the others were removed, or their publication was lost; nothing was written");
+        }
+    }
+
+    private void bind(Connection connection, PreparedStatement statement, List<String> openingParameters)
+            throws SQLException {
+        Parameters parameters = Parameters.of(statement);
+        for (String parameter : openingParameters) {
+            parameters.add(parameter);
+        }
+        if (recordsLoss()) {
+            parameters.add(checkpoint.attachment().no());
+        }
+        cursor.bind(parameters);
+        bindParked(parameters);
+        if (!forwarded.isEmpty()) {
+            List<Route> routes = forwarded.stream().map(Forward::route).toList();
+            bindForwarded(parameters, routes);
+            parameters.skip(SingleEntityAppendCall.bindWakes(
+                    statement, parameters.nextIndex(), storeContext, connection, routes));
+        }
+        if (!freed.isEmpty()) {
+            bindFreed(parameters);
+        }
+        enqueued.bind(parameters);
+    }
+
+    private void bindParked(Parameters parameters) throws SQLException {
+        if (!blocked.isEmpty()) {
+            parameters
+                    .add(checkpoint.attachment().no())
+                    .add(checkpoint.partition())
+                    .add(blocked.stream().mapToLong(Blocked::entityNo).toArray())
+                    .add(blocked.stream().mapToLong(Blocked::version).toArray())
+                    .addCauses(blocked.stream().map(Blocked::cause).toArray(String[]::new))
+                    .add(blocked.stream().mapToInt(Blocked::attempts).toArray())
+                    .add(blocked.stream().mapToInt(Blocked::answered).toArray());
+        }
+        if (!parked.isEmpty()) {
+            parameters
+                    .add(checkpoint.attachment().no())
+                    .add(checkpoint.partition())
+                    .add(parked.stream().mapToLong(Aside::entityNo).toArray())
+                    .add(parked.stream().mapToLong(Aside::version).toArray())
+                    .add(parked.stream().mapToLong(Aside::position).toArray())
+                    .add(replayed())
+                    .add(checkpoint.attachment().stream())
+                    .add(checkpoint.partition());
+        }
+    }
+
+    private boolean[] replayed() {
+        boolean[] replayed = new boolean[parked.size()];
+        for (int i = 0; i < replayed.length; i++) {
+            replayed[i] = parked.get(i).replayed();
+        }
+        return replayed;
+    }
+
+    private void bindFreed(Parameters parameters) throws SQLException {
+        parameters
+                .add(freed.stream().mapToLong(Freed::entityNo).toArray())
+                .add(freed.stream().mapToLong(Freed::version).toArray())
+                .add(checkpoint.attachment().no());
+        if (!unblocked.isEmpty()) {
+            parameters
+                    .add(checkpoint.attachment().no())
+                    .add(unblocked.stream().mapToLong(Long::longValue).toArray());
+        }
+    }
+
+    private void bindForwarded(Parameters parameters, List<Route> routes) throws SQLException {
+        parameters
+                .add(checkpoint.attachment().stream())
+                .add(checkpoint.partition())
+                .add(checkpoint.attachment().no())
+                .add(forwarded.stream().mapToLong(Forward::position).toArray())
+                .add(forwarded.stream().mapToLong(Forward::entityNo).toArray())
+                .add(forwarded.stream().mapToLong(Forward::version).toArray())
+                .add(routes.stream().mapToInt(Route::lane).toArray())
+                .add(routes.stream().mapToInt(Route::stream).toArray())
+                .add(routes.stream().mapToInt(Route::partition).toArray());
+    }
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.cursor;
+
+import dev.fanout.postgres.SqlFailedException;
+import dev.fanout.postgres.internal.cursor.MultiCheckpointCall.Verdict;
+import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.FencedException;
+import dev.fanout.spi.ForgottenException;
+import dev.fanout.spi.UnreadableException;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes checkpoints that change only a cursor and gates. Those of several children share one round trip and commit
+ * ({@link GroupCommit}). Each is fenced and compared separately, so one failure does not affect the others.
+ *
+ * <p>A checkpoint with more than 512 gates is written alone, so that it does not delay the group. A group waits only
+ * briefly for locks, for example during a lease change. After that, each caller writes alone and waits indefinitely.
+ */
+final class GroupCommitCheckpointWriter {
+
+    private static final int MANY_GATES = 512;
+
+    private final StoreContext storeContext;
+    private final PipelinedTransactions transactions;
+    private final GroupCommit<PendingCheckpoint> groupCommit;
+
+    GroupCommitCheckpointWriter(StoreContext storeContext) {
+        this.storeContext = storeContext;
+        this.transactions = new PipelinedTransactions(storeContext.connectionRunner());
+        this.groupCommit = new GroupCommit<>(
+                entry -> entry.checkpoint.lease().resource(),
+                entry -> 1 + gates(entry.checkpoint),
+                this::writeTogether);
+    }
+
+    /** Returns whether a checkpoint changes only the cursor and gates. */
+    static boolean canBatch(Advance checkpoint) {
+        return checkpoint.parking().isEmpty()
+                && checkpoint.forwarded().isEmpty()
+                && checkpoint.enqueued().isEmpty()
+                && checkpoint.to().counts().lost() <= checkpoint.from().counts().lost();
+    }
+
+    void write(Advance checkpoint) {
+        PendingCheckpoint entry = new PendingCheckpoint(checkpoint);
+        if (gates(checkpoint) > MANY_GATES || !groupCommit.write(entry)) {
+            write(List.of(entry), MultiCheckpointCall.Wait.UNBOUND);
+        }
+        entry.report();
+    }
+
+    private static int gates(Advance checkpoint) {
+        return checkpoint.gates().size() + checkpoint.passed().size();
+    }
+
+    private boolean writeTogether(List<PendingCheckpoint> entries) {
+        try {
+            write(entries, MultiCheckpointCall.Wait.BOUND);
+        } catch (SqlFailedException | UnreadableException failure) {
+            // Nothing was written, and it is unknown which checkpoint caused the failure.
+            return false;
+        } catch (RuntimeException | Error failure) {
+            entries.forEach(entry -> entry.failure = failure);
+        }
+        return true;
+    }
+
+    private void write(List<PendingCheckpoint> entries, MultiCheckpointCall.Wait wait) {
+        List<PendingCheckpoint> ordered = entries.stream()
+                .sorted(Comparator.comparing(entry -> entry.checkpoint.lease().resource()))
+                .toList();
+        MultiCheckpointCall call = new MultiCheckpointCall(
+                storeContext, ordered.stream().map(entry -> entry.checkpoint).toList(), wait);
+        List<Verdict> verdicts = transactions.run(
+                "advancing " + names(ordered), ordered.get(0).checkpoint.lease(), call::run);
+        for (int i = 0; i < ordered.size(); i++) {
+            ordered.get(i).verdict = verdicts.get(i);
+        }
+    }
+
+    private static String names(List<PendingCheckpoint> entries) {
+        String first = entries.get(0).checkpoint.attachment().child();
+        return entries.size() == 1 ? first : first + " and " + (entries.size() - 1) + " more";
+    }
+
+    /** A checkpoint and its outcome. The writing thread sets the outcome before it wakes the waiting thread. */
+    private static final class PendingCheckpoint {
+        private final Advance checkpoint;
+        private @Nullable Verdict verdict;
+        private @Nullable Throwable failure;
+
+        PendingCheckpoint(Advance checkpoint) {
+            this.checkpoint = checkpoint;
+        }
+
+        void report() {
+            if (failure instanceof Error error) {
+                throw error;
+            }
+            if (failure instanceof RuntimeException thrown) {
+                throw thrown;
+            }
+            check(verdict, checkpoint);
+        }
+    }
+
+    /** Throws unless the checkpoint was written. */
+    static void check(@Nullable Verdict verdict, Advance checkpoint) {
+        if (verdict == Verdict.FENCED) {
+            throw new FencedException(checkpoint.lease());
+        }
+        if (verdict != Verdict.WRITTEN) {
+            throw lostCommits(checkpoint);
+        }
+    }
+
+    private static ForgottenException lostCommits(Advance checkpoint) {
+        return new ForgottenException(
+                "the cursor of child " + checkpoint.attachment().child() + ", partition "
+                        + checkpoint.partition() + " is not at checkpoint "
+                        + checkpoint.from().step() + ", position "
+                        + checkpoint.from().position()
+                        + ", or the log does not hold what was delivered: the database has lost commits, or another process advanced it;"
+                        + " nothing was written");
+    }
+}

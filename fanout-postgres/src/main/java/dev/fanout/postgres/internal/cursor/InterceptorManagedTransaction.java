@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.cursor;
+
+import dev.fanout.FanoutException;
+import dev.fanout.postgres.DeliveryInterceptor;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import java.io.Flushable;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One transaction of a projection that a {@link DeliveryInterceptor} commits. Used by one thread.
+ *
+ * <p>Frameworks wrap, replace and sometimes swallow exceptions. So the result comes from what happened on the connection, and not
+ * from what the interceptor throws: a committed transaction succeeded, and the first failure of the work or the commit is reported
+ * as it was thrown.
+ */
+final class InterceptorManagedTransaction {
+
+    private static final Logger LOG = LoggerFactory.getLogger(InterceptorManagedTransaction.class);
+
+    private static final int MAX_CAUSES = 20;
+
+    private enum State {
+        NEW,
+        WORKING,
+        WORK_DONE,
+        FAILED,
+        COMMIT_SENT,
+        COMMITTED
+    }
+
+    /** The store's side of the transaction. */
+    interface Steps {
+
+        /** Calls the projection. */
+        void work(Connection tx) throws Exception;
+
+        /** Runs the last statements before the commit. */
+        void beforeCommit();
+
+        /** Runs after the commit, before the framework's callbacks. */
+        default void afterCommit() {}
+    }
+
+    private final Connection connection;
+    private final IdleInTransactionTimer idleInTransactionTimer;
+    private final Steps steps;
+    private State state = State.NEW;
+    private @Nullable Exception failure;
+
+    InterceptorManagedTransaction(Connection connection, IdleInTransactionTimer idleInTransactionTimer, Steps steps) {
+        this.connection = connection;
+        this.idleInTransactionTimer = idleInTransactionTimer;
+        this.steps = steps;
+    }
+
+    /**
+     * Returns normally if, and only if, the transaction is committed.
+     *
+     * @param connectionLost explains a connection that was lost while the framework used it after the work, as in a flush
+     */
+    void run(DeliveryInterceptor interceptor, Function<SQLException, RuntimeException> connectionLost)
+            throws Exception {
+        Throwable thrown = null;
+        try {
+            interceptor.intercept(new ManagedConnection().proxy(), this::work);
+        } catch (Throwable e) {
+            thrown = e;
+        }
+        if (state == State.COMMITTED) {
+            finishCallbacks(thrown);
+            return;
+        }
+        if (failure != null) {
+            throw failure;
+        }
+        if (thrown == null) {
+            throw new FanoutException("the DeliveryInterceptor returned without committing, so the transaction is"
+                    + " rolled back: run the work and then call commit() on the connection");
+        }
+        SQLException lost = connectionFailure(thrown);
+        if (lost != null && connection.isClosed()) {
+            throw state == State.NEW ? SqlFailures.of("beginning a transaction", lost) : connectionLost.apply(lost);
+        }
+        throw thrown instanceof RuntimeException unchecked
+                ? unchecked
+                : new FanoutException("the projection's transaction failed before its commit: " + thrown, thrown);
+    }
+
+    private void work(Runnable afterEvent) throws Exception {
+        if (state != State.NEW) {
+            throw new IllegalStateException("a DeliveryInterceptor may run the work only once, before any rollback");
+        }
+        state = State.WORKING;
+        try {
+            steps.work(new ProjectionConnection(Objects.requireNonNull(afterEvent, "afterEvent")).proxy());
+            state = State.WORK_DONE;
+        } catch (Exception e) {
+            failure = e;
+            throw e;
+        } finally {
+            if (state == State.WORKING) {
+                state = State.FAILED;
+            }
+        }
+    }
+
+    /** Commits what after-commit callbacks wrote, as a pool with autocommit does. No failure here may repeat the delivery. */
+    private void finishCallbacks(@Nullable Throwable thrown) {
+        Throwable problem = thrown;
+        try {
+            connection.setAutoCommit(false);
+            connection.commit();
+        } catch (SQLException e) {
+            problem = problem == null ? e : problem;
+        }
+        if (problem != null) {
+            LOG.warn("a callback failed after a projection's transaction was committed; it is not retried", problem);
+        }
+    }
+
+    private static @Nullable SQLException connectionFailure(Throwable thrown) {
+        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
+                .limit(MAX_CAUSES)
+                .filter(cause -> cause instanceof SQLException sql && SqlFailures.unavailable(sql))
+                .map(SQLException.class::cast)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** The projection's connection. {@code TransactionalProjection} flushes it after each event. */
+    private final class ProjectionConnection extends NoCommitConnectionProxy implements Flushable {
+
+        private final Runnable afterEvent;
+
+        ProjectionConnection(Runnable afterEvent) {
+            super(connection, idleInTransactionTimer);
+            this.afterEvent = afterEvent;
+        }
+
+        @Override
+        public void flush() {
+            afterEvent.run();
+        }
+    }
+
+    /** The interceptor's connection. After the commit it behaves like an ordinary connection that cannot be closed. */
+    private final class ManagedConnection extends NoCommitConnectionProxy {
+
+        ManagedConnection() {
+            super(connection, idleInTransactionTimer);
+        }
+
+        @Override
+        void setAutoCommit(boolean value) throws SQLException {
+            if (state == State.COMMITTED) {
+                connection.setAutoCommit(value);
+            } else if (value) {
+                throw forbiddenCall("setAutoCommit(true)");
+            }
+        }
+
+        @Override
+        void commit() throws SQLException {
+            if (state == State.COMMITTED) {
+                connection.commit();
+                return;
+            }
+            if (state != State.WORK_DONE) {
+                throw forbiddenCall("commit()");
+            }
+            try {
+                state = State.FAILED;
+                steps.beforeCommit();
+                state = State.COMMIT_SENT;
+                connection.commit();
+                state = State.COMMITTED;
+            } catch (SQLException e) {
+                failure = e;
+                throw e;
+            } catch (RuntimeException e) {
+                failure = e;
+                if (state == State.COMMIT_SENT) {
+                    throw e;
+                }
+                // Signals a definite rollback, not an unknown outcome, so that the framework runs its rollback
+                // callbacks.
+                throw new SQLTransactionRollbackException("the transaction cannot commit: " + e, "40000", e);
+            }
+            steps.afterCommit();
+        }
+
+        @Override
+        void rollback() throws SQLException {
+            if (state == State.WORKING) {
+                throw forbiddenCall("rollback()");
+            }
+            boolean mayHaveCommitted = state == State.COMMIT_SENT || state == State.COMMITTED;
+            if (!mayHaveCommitted) {
+                state = State.FAILED;
+            }
+            // The server rolls back if the connection is lost. An exception here would hide the original one.
+            if (mayHaveCommitted || !connection.isClosed()) {
+                connection.rollback();
+            }
+        }
+
+        @Override
+        void close() {
+            // The store returns the connection to the pool.
+        }
+    }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.cursor;
+
+import java.io.Flushable;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.sql.Statement;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proxies the delivery's connection so that a transactional projection cannot end the transaction. A rollback would
+ * silently lose its writes while the cursor advances, and a commit would store them without the cursor. Savepoints are
+ * allowed.
+ *
+ * <p>Statements are proxied too: they report their execution to the {@link IdleInTransactionTimer}, and return the guarded
+ * connection from {@code getConnection}.
+ */
+class NoCommitConnectionProxy implements InvocationHandler {
+
+    private final Connection connection;
+    private final IdleInTransactionTimer idleInTransactionTimer;
+
+    NoCommitConnectionProxy(Connection connection, IdleInTransactionTimer idleInTransactionTimer) {
+        this.connection = connection;
+        this.idleInTransactionTimer = idleInTransactionTimer;
+    }
+
+    /** Returns the guarded connection. It is {@link Flushable} if this handler is. */
+    final Connection proxy() {
+        return (Connection)
+                (this instanceof Flushable
+                        ? newProxy(this, Connection.class, Flushable.class)
+                        : newProxy(this, Connection.class));
+    }
+
+    /** Returns the timer of a connection that {@link #proxy} returned. */
+    static IdleInTransactionTimer idleTimerOf(Connection guarded) {
+        return ((NoCommitConnectionProxy) Proxy.getInvocationHandler(guarded)).idleInTransactionTimer;
+    }
+
+    static SQLException forbiddenCall(String call) {
+        return new SQLFeatureNotSupportedException(
+                call + " within a transactional projection: the transaction belongs to the"
+                        + " delivery and ends with it; return Outcome.failed(..) or throw to roll it back, or use a savepoint");
+    }
+
+    void setAutoCommit(boolean value) throws SQLException {
+        throw forbiddenCall("setAutoCommit(..)");
+    }
+
+    void commit() throws SQLException {
+        throw forbiddenCall("commit()");
+    }
+
+    void rollback() throws SQLException {
+        throw forbiddenCall("rollback()");
+    }
+
+    void close() throws SQLException {
+        throw forbiddenCall("close()");
+    }
+
+    @Override
+    public final @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+        switch (method.getName()) {
+            case "setAutoCommit" -> setAutoCommit((Boolean) arguments[0]);
+            case "commit" -> commit();
+            case "rollback" -> {
+                if (method.getParameterCount() == 0) {
+                    rollback();
+                } else {
+                    forward(connection, method, arguments);
+                }
+            }
+            case "close" -> close();
+            case "abort" -> throw forbiddenCall("abort(..)");
+            case "flush" -> ((Flushable) this).flush();
+            default -> {
+                return invokeAllowed(proxy, method, arguments);
+            }
+        }
+        return null;
+    }
+
+    private Object invokeAllowed(Object proxy, Method method, Object[] arguments) throws Throwable {
+        return switch (method.getName()) {
+            case "createStatement", "prepareStatement", "prepareCall" -> {
+                Statement statement = (Statement) forward(connection, method, arguments);
+                yield newProxy(statementHandler(proxy, statement), method.getReturnType());
+            }
+            case "unwrap" ->
+                ((Class<?>) arguments[0]).isInstance(proxy) ? proxy : forward(connection, method, arguments);
+            case "isWrapperFor" ->
+                ((Class<?>) arguments[0]).isInstance(proxy) || connection.isWrapperFor((Class<?>) arguments[0]);
+            case "equals" -> proxy == arguments[0];
+            case "hashCode" -> hashCode();
+            case "toString" -> toString();
+            // Default methods stay away from the driver, because endRequest() may roll back.
+            default ->
+                method.isDefault()
+                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                        : forward(connection, method, arguments);
+        };
+    }
+
+    private InvocationHandler statementHandler(Object guardedConnection, Statement statement) {
+        return (proxy, method, arguments) -> {
+            String name = method.getName();
+            if (name.equals("getConnection")) {
+                return guardedConnection;
+            }
+            if (name.equals("equals")) {
+                return proxy == arguments[0];
+            }
+            if (!name.startsWith("execute")) {
+                return forward(statement, method, arguments);
+            }
+            idleInTransactionTimer.statementStarted();
+            try {
+                return forward(statement, method, arguments);
+            } finally {
+                idleInTransactionTimer.statementFinished();
+            }
+        };
+    }
+
+    private static Object newProxy(InvocationHandler handler, Class<?>... interfaces) {
+        return Proxy.newProxyInstance(NoCommitConnectionProxy.class.getClassLoader(), interfaces, handler);
+    }
+
+    private static Object forward(Object target, Method method, Object[] arguments) throws Throwable {
+        try {
+            return method.invoke(target, arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
+        }
+    }
+}

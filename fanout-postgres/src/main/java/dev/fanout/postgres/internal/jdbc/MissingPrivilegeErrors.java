@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.jdbc;
+
+import dev.fanout.FanoutException;
+import dev.fanout.StartRefusedException;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the startup errors for missing database privileges. */
+public final class MissingPrivilegeErrors {
+
+    private MissingPrivilegeErrors() {}
+
+    public static StartRefusedException refused(StoreContext storeContext, String role, String missing) {
+        return refused(storeContext, role, missing, null);
+    }
+
+    /** Converts an SQL failure to a {@link StartRefusedException}. Returns outages and other failures unchanged. */
+    public static FanoutException toStartFailure(StoreContext storeContext, String role, FanoutException failure) {
+        if (!(failure.getCause() instanceof SQLException sql) || SqlFailures.unavailable(sql)) {
+            return failure;
+        }
+        if (SqlFailures.forbidden(sql)) {
+            return refused(
+                    storeContext,
+                    role,
+                    "a privilege in schema " + storeContext.schema().value(),
+                    failure);
+        }
+        return new StartRefusedException("the store can't be opened: " + failure.getMessage(), failure);
+    }
+
+    private static StartRefusedException refused(
+            StoreContext storeContext, String role, String missing, @Nullable Throwable cause) {
+        String schema = storeContext.schema().value();
+        return new StartRefusedException(
+                "role " + role + " lacks " + missing
+                        + ": grant it, or let a DBA run the script of PostgresStore.script() and make " + role
+                        + " a member of " + schema + "_appender (append only) or " + schema + "_runner"
+                        + " (or of the same roles under the prefix that the script was given)",
+                cause);
+    }
+}

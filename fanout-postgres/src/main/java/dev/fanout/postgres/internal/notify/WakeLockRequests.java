@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.notify;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes wake lock requests from engine threads to the listener thread, and the results back.
+ *
+ * <p>A lane's lock is free, requested, held, or being released. Only the listener thread takes and releases the
+ * database lock. If a request is withdrawn while that thread acquires the lock, {@link #onAcquired} returns false and the
+ * thread releases it again; the lock is never reported as held.
+ */
+final class WakeLockRequests {
+
+    private static final class LockState {
+        private boolean wanted;
+        private boolean held;
+        private @Nullable CompletableFuture<OptionalLong> pendingRelease;
+    }
+
+    private final Map<Integer, LockState> lanes = new HashMap<>();
+    private boolean signalled;
+
+    /** Requests a lane's lock, and returns whether it is already held. */
+    synchronized boolean request(int lane) {
+        LockState state = lanes.computeIfAbsent(lane, unused -> new LockState());
+        if (state.held) {
+            return state.pendingRelease == null;
+        }
+        if (!state.wanted) {
+            state.wanted = true;
+            signal();
+        }
+        return false;
+    }
+
+    /**
+     * Requests the release of a lane's lock. Completes with the horizon, or with empty if the lock is not held or is
+     * lost.
+     */
+    synchronized CompletableFuture<OptionalLong> requestRelease(int lane) {
+        LockState state = lanes.computeIfAbsent(lane, unused -> new LockState());
+        state.wanted = false;
+        if (!state.held) {
+            return CompletableFuture.completedFuture(OptionalLong.empty());
+        }
+        CompletableFuture<OptionalLong> result = state.pendingRelease;
+        if (result == null) {
+            result = new CompletableFuture<>();
+            state.pendingRelease = result;
+            signal();
+        }
+        return result;
+    }
+
+    /** Returns the lanes whose locks should be acquired. */
+    synchronized List<Integer> lanesToAcquire() {
+        List<Integer> found = new ArrayList<>(1);
+        lanes.forEach((lane, state) -> {
+            if (state.wanted && !state.held) {
+                found.add(lane);
+            }
+        });
+        return found;
+    }
+
+    /** Returns the lanes whose locks should be released. */
+    synchronized List<Integer> lanesToRelease() {
+        List<Integer> found = new ArrayList<>(1);
+        lanes.forEach((lane, state) -> {
+            if (state.pendingRelease != null) {
+                found.add(lane);
+            }
+        });
+        return found;
+    }
+
+    synchronized boolean anyHeld() {
+        return lanes.values().stream().anyMatch(state -> state.held);
+    }
+
+    /**
+     * Records that the lock was acquired. Returns false if it is no longer wanted; the caller must then release it.
+     */
+    synchronized boolean onAcquired(int lane) {
+        LockState state = lanes.computeIfAbsent(lane, unused -> new LockState());
+        state.held = state.wanted;
+        state.wanted = false;
+        return state.held;
+    }
+
+    /** Records that the lock was released. */
+    synchronized void onReleased(int lane, long horizon) {
+        free(lanes.computeIfAbsent(lane, unused -> new LockState()), OptionalLong.of(horizon));
+    }
+
+    /** Records that the session ended, and all locks with it. */
+    synchronized void onSessionLost() {
+        lanes.values().forEach(state -> {
+            state.wanted = false;
+            free(state, OptionalLong.empty());
+        });
+    }
+
+    private static void free(LockState state, OptionalLong result) {
+        state.held = false;
+        if (state.pendingRelease != null) {
+            state.pendingRelease.complete(result);
+            state.pendingRelease = null;
+        }
+    }
+
+    /** Ends the current or next wait of the listener thread. */
+    synchronized void signal() {
+        signalled = true;
+        notifyAll();
+    }
+
+    /** Waits for a request or until the time has elapsed. */
+    synchronized void await(Duration time) throws InterruptedException {
+        long end = System.nanoTime() + time.toNanos();
+        long left = time.toNanos();
+        while (!signalled && left > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, left);
+            left = end - System.nanoTime();
+        }
+        signalled = false;
+    }
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.queue;
+
+import dev.fanout.EntityRef;
+import dev.fanout.ParkedEntity;
+import dev.fanout.postgres.internal.cursor.EnqueueStatementCollector;
+import dev.fanout.postgres.internal.cursor.PostgresParked;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Blocks;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Parked.Wish;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads and unparks entities that are blocked for a queue instance. Owners write them through {@link EnqueueStatementCollector}. */
+record PostgresBlockedEntities(StoreContext storeContext) implements Blocks {
+
+    @Override
+    public List<Block> of(String queue, int partition) {
+        return storeContext.connectionRunner().autocommit("reading blocked entities", connection -> {
+            try (PreparedStatement statement = prepare(connection, "jdbc/plan-by-index", "queue/read-blocks")) {
+                Parameters.of(statement).add(queue).add(partition);
+                return MultiResults.of(statement).skip(1).all(PostgresBlockedEntities::block);
+            }
+        });
+    }
+
+    private static Block block(ResultSet row) throws SQLException {
+        return new Block(row.getLong(1), row.getLong(2), row.getInt(3), row.getBoolean(4), row.getString(5));
+    }
+
+    @Override
+    public List<LogRecord> undecided(long instance, long entityNo, long after, int limit, long bytes) {
+        return storeContext.connectionRunner().autocommit("reading undecided events", connection -> {
+            try (PreparedStatement statement = prepare(connection, "jdbc/plan-by-index", "queue/read-undecided")) {
+                Parameters.of(statement)
+                        .add(instance)
+                        .add(entityNo)
+                        .add(after)
+                        .add(limit)
+                        .add(bytes);
+                MultiResults results = MultiResults.of(statement).skip(1);
+                EventRowMapper events = new EventRowMapper(results.rows(), storeContext.codec());
+                return results.all(row -> events.record());
+            }
+        });
+    }
+
+    @Override
+    public List<ParkedEntity> parked(String queue, String tenant, String id, int limit) {
+        return storeContext.connectionRunner().autocommit("listing parked entities", connection -> {
+            try (PreparedStatement statement = prepare(connection, "queue/list-parked-blocks")) {
+                Parameters.of(statement).add(queue).add(tenant).add(id).add(limit);
+                return MultiResults.of(statement).all(PostgresParked::entity);
+            }
+        });
+    }
+
+    @Override
+    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish action) {
+        return storeContext.connectionRunner().<Long, RuntimeException>transaction("unparking entities", connection -> {
+            try (PreparedStatement statement = prepare(connection, "jdbc/begin-open", "queue/lock-instance")) {
+                Parameters.of(statement).add(queue).add(tenant).add(id);
+                List<Long> locked = MultiResults.of(statement).skip(1).all(row -> row.getLong(1));
+                return locked.isEmpty() ? 0 : unpark(connection, locked.get(0), entity, action);
+            }
+        });
+    }
+
+    private long unpark(Connection connection, long instance, Optional<EntityRef> entity, Wish action)
+            throws SQLException {
+        try (PreparedStatement statement = prepare(connection, "queue/unpark-blocks")) {
+            Parameters.of(statement)
+                    .add(instance)
+                    .add(entity.map(EntityRef::tenant).orElse(null))
+                    .add(entity.map(EntityRef::type).orElse(null))
+                    .add(entity.map(EntityRef::id).orElse(null))
+                    .add(action == Wish.DISCARD);
+            return MultiResults.of(statement).number();
+        }
+    }
+
+    private PreparedStatement prepare(Connection connection, String... names) throws SQLException {
+        return connection.prepareStatement(storeContext.statements().chain(names));
+    }
+}

@@ -1,0 +1,386 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.rebuild;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Rebuild;
+import dev.fanout.Rebuild.Form;
+import dev.fanout.Rebuild.State;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Causes;
+import dev.fanout.spi.Cursors.Cursor;
+import dev.fanout.spi.History;
+import dev.fanout.spi.Layout.Rebuilding;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.StreamPartition;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Reads the event history, one page per statement, and stores the progress of rebuilds. */
+public final class PostgresHistoryAndRebuilds implements History {
+
+    private final StoreContext storeContext;
+    private final PooledConnectionRunner connectionRunner;
+    private final Statements statements;
+    private final PipelinedTransactions transactions;
+    private final RebuildTransitions transitions;
+
+    public PostgresHistoryAndRebuilds(StoreContext storeContext) {
+        this.storeContext = storeContext;
+        this.connectionRunner = storeContext.connectionRunner();
+        this.statements = storeContext.statements();
+        this.transactions = new PipelinedTransactions(connectionRunner);
+        this.transitions = new RebuildTransitions(storeContext);
+    }
+
+    @Override
+    public boolean begin(Order order) {
+        return transitions.begin(order);
+    }
+
+    @Override
+    public boolean cancel(String child) {
+        return transitions.cancel(child);
+    }
+
+    @Override
+    public Optional<Rebuild> latest(String child) {
+        return report(child, 0);
+    }
+
+    @Override
+    public Optional<Rebuild> rebuild(Rebuilding rebuild) {
+        return report(rebuild.child(), rebuild.no());
+    }
+
+    private Optional<Rebuild> report(String child, int no) {
+        return connectionRunner.autocommit("reading a rebuild", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/read-rebuild"))) {
+                Parameters.of(statement).add(child).add(no);
+                try (ResultSet row = statement.executeQuery()) {
+                    return row.next() ? Optional.of(report(child, row)) : Optional.empty();
+                }
+            }
+        });
+    }
+
+    private static Rebuild report(String child, ResultSet row) throws SQLException {
+        return new Rebuild(
+                child,
+                Form.valueOf(row.getString(1)),
+                State.valueOf(row.getString(2)),
+                row.getLong(3),
+                row.getLong(4),
+                row.getLong(5),
+                row.getLong(6),
+                Optional.ofNullable(row.getString(7)),
+                Duration.of(row.getLong(8), ChronoUnit.MICROS),
+                Optional.ofNullable(row.getObject(9, Long.class)).map(EventRowMapper::instant));
+    }
+
+    @Override
+    public Optional<Beginning> beginning(String child) {
+        return connectionRunner.autocommit("reading a child's beginning", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/read-beginning"))) {
+                Parameters.of(statement).add(child);
+                try (ResultSet row = statement.executeQuery()) {
+                    return row.next()
+                            ? Optional.of(new Beginning(EventRowMapper.instant(row.getLong(1)), row.getLong(2)))
+                            : Optional.empty();
+                }
+            }
+        });
+    }
+
+    @Override
+    public boolean isOwned(String child) {
+        return connectionRunner.autocommit("checking for partition owners", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/is-owned"))) {
+                Parameters.of(statement).add(child);
+                try (ResultSet row = statement.executeQuery()) {
+                    return row.next() && row.getBoolean(1);
+                }
+            }
+        });
+    }
+
+    @Override
+    public boolean emptied(Lease lease, Rebuilding rebuild) {
+        return transitions.emptied(lease, rebuild);
+    }
+
+    @Override
+    public boolean proceed(Lease lease, Rebuilding rebuild, State from) {
+        return switch (from) {
+            case EMPTYING -> transition(lease, rebuild, from, State.FILLING);
+            case FILLING ->
+                switch (rebuild.form()) {
+                    case IN_PLACE -> transition(lease, rebuild, from, State.DONE);
+                    case BESIDE -> transitions.switchGeneration(lease, rebuild);
+                    case DRILL -> transition(lease, rebuild, from, State.COMPARING);
+                };
+            case COMPARING -> transitions.endDrill(lease, rebuild);
+            default -> transition(lease, rebuild, from, State.DONE);
+        };
+    }
+
+    private boolean transition(Lease lease, Rebuilding rebuild, State from, State to) {
+        String channel = storeContext.channelNames().released();
+        return transactions.run("rebuilding " + rebuild.child(), lease, (connection, opening, openingResults) -> {
+            String sql = statements.chain(opening, "rebuild/transition-rebuild", "log/assert-lease");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(to.name())
+                        .add(rebuild.no())
+                        .add(from.name())
+                        .add(channel)
+                        .add(lease.resource())
+                        .add(lease.node())
+                        .add(lease.token());
+                return MultiResults.of(statement).skip(openingResults).any();
+            }
+        });
+    }
+
+    @Override
+    public void blame(Lease lease, Rebuilding rebuild, String cause) {
+        transactions.run("rebuilding " + rebuild.child(), lease, (connection, opening, openingResults) -> {
+            String sql = statements.chain(opening, "rebuild/store-rebuild-failure", "log/assert-lease");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .addCause(Causes.storable(cause))
+                        .add(rebuild.no())
+                        .add(lease.resource())
+                        .add(lease.node())
+                        .add(lease.token());
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public Place place(Rebuilding rebuild, int partition) {
+        return connectionRunner.autocommit("reading a rebuild's progress", connection -> {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.get("rebuild/read-backfill-checkpoint"))) {
+                Parameters.of(statement).add(rebuild.no()).add(partition);
+                try (ResultSet row = statement.executeQuery()) {
+                    return row.next()
+                            ? new Place(
+                                    row.getLong(1),
+                                    row.getLong(2),
+                                    row.getLong(3),
+                                    row.getLong(4),
+                                    row.getLong(5),
+                                    row.getBoolean(6))
+                            : Place.START;
+                }
+            }
+        });
+    }
+
+    @Override
+    public void move(Lease lease, Rebuilding rebuild, int partition, Cursor behind, Place to) {
+        transactions.run("rebuilding " + rebuild.child(), lease, (connection, opening, openingResults) -> {
+            String sql = to.through()
+                    ? statements.chain(
+                            opening,
+                            "jdbc/commit-durably",
+                            "rebuild/assert-cursor",
+                            "rebuild/store-backfill-checkpoint",
+                            "log/assert-lease")
+                    : statements.chain(
+                            opening, "rebuild/assert-cursor", "rebuild/store-backfill-checkpoint", "log/assert-lease");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(rebuild.attachment())
+                        .add(partition)
+                        .add(behind.step())
+                        .add(behind.position())
+                        .add(partition)
+                        .add(to.step())
+                        .add(to.entity())
+                        .add(to.version())
+                        .add(to.examined())
+                        .add(to.applied())
+                        .add(to.through())
+                        .add(rebuild.no())
+                        .add(rebuild.no())
+                        .add(partition)
+                        .add(to.step())
+                        .add(lease.resource())
+                        .add(lease.node())
+                        .add(lease.token());
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public List<Numbered> entities(long from, long to, int limit) {
+        return connectionRunner.autocommit("listing entities", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "rebuild/list-entities");
+            List<Numbered> entities = new ArrayList<>();
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(from).add(to).add(limit);
+                try (ResultSet row = MultiResults.of(statement).skip(1).rows()) {
+                    while (row.next()) {
+                        entities.add(new Numbered(
+                                row.getLong(1),
+                                new EntityRef(row.getString(2), row.getString(3), row.getString(4)),
+                                row.getLong(5)));
+                    }
+                }
+            }
+            return entities;
+        });
+    }
+
+    @Override
+    public Page read(List<Long> entities, long after, int stream, int limit, long bytes) {
+        long[] numbers = entities.stream().mapToLong(Long::longValue).toArray();
+        return connectionRunner.autocommit("reading the history", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "rebuild/read-versions");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(stream)
+                        .add(numbers)
+                        .add(after)
+                        .add(limit + 1)
+                        .add(limit + 1)
+                        .add(bytes);
+                try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
+                    return page(rows, limit);
+                }
+            } catch (SQLException e) {
+                throw SqlFailures.ofReading("reading the history", e);
+            }
+        });
+    }
+
+    /** Builds a page. The query asks for one row more than the limit, to detect whether more follow. */
+    private Page page(ResultSet rows, int limit) throws SQLException {
+        EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
+        int foundColumn = rows.findColumn("found");
+        List<LogRecord> records = new ArrayList<>();
+        long examined = 0;
+        long found = 0;
+        long entity = 0;
+        long version = 0;
+        while (examined < limit && rows.next()) {
+            examined++;
+            entity = events.entityNo();
+            version = events.version();
+            found = rows.getLong(foundColumn);
+            events.recordIfComplete().ifPresent(records::add);
+        }
+        return new Page(records, examined, entity, version, examined < found);
+    }
+
+    @Override
+    public Ahead ahead(StreamPartition partition, long from, int limit) {
+        return connectionRunner.autocommit("reading records ahead of the cursor", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "rebuild/read-ahead");
+            Map<Long, Long> versions = new HashMap<>();
+            long next = from;
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(partition.stream())
+                        .add(partition.partition())
+                        .add(from)
+                        .add(limit);
+                try (ResultSet row = MultiResults.of(statement).skip(1).rows()) {
+                    while (row.next()) {
+                        versions.put(row.getLong(1), row.getLong(2));
+                        next = Math.max(next, row.getLong(3) + 1);
+                    }
+                }
+            }
+            return new Ahead(versions, next);
+        });
+    }
+
+    @Override
+    public Map<Long, Long> unpublished(int stream) {
+        return connectionRunner.autocommit("reading unpublished versions", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "rebuild/read-unpublished");
+            Map<Long, Long> versions = new HashMap<>();
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(stream);
+                try (ResultSet row = MultiResults.of(statement).skip(1).rows()) {
+                    while (row.next()) {
+                        versions.put(row.getLong(1), row.getLong(2));
+                    }
+                }
+            }
+            return versions;
+        });
+    }
+
+    @Override
+    public Set<Integer> prunable(Set<Integer> streams, Instant before) {
+        return connectionRunner.withLongTimeout("finding prunable history", connection -> {
+            Set<Integer> found = new HashSet<>();
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/find-prunable"))) {
+                Parameters.of(statement)
+                        .add(streams.stream().mapToInt(Integer::intValue).toArray())
+                        .add(EventRowMapper.micros(before));
+                try (ResultSet row = statement.executeQuery()) {
+                    while (row.next()) {
+                        found.add(row.getInt(1));
+                    }
+                }
+            }
+            return found;
+        });
+    }
+
+    @Override
+    public Pruned prune(Instant before, long after, int limit) {
+        long moment = EventRowMapper.micros(before);
+        return connectionRunner.withLongTimeout("pruning history", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/prune-history"))) {
+                Parameters.of(statement).add(after).add(moment).add(limit).add(moment);
+                try (ResultSet row = statement.executeQuery()) {
+                    row.next();
+                    return new Pruned(row.getLong(1), row.getLong(2));
+                }
+            }
+        });
+    }
+
+    @Override
+    public Map<Integer, Instant> pruned() {
+        return connectionRunner.autocommit("reading pruned streams", connection -> {
+            Map<Integer, Instant> streams = new HashMap<>();
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/read-pruned"));
+                    ResultSet row = statement.executeQuery()) {
+                while (row.next()) {
+                    streams.put(row.getInt(1), EventRowMapper.instant(row.getLong(2)));
+                }
+            }
+            return streams;
+        });
+    }
+}
