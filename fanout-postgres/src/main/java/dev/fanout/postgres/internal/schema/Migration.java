@@ -40,6 +40,10 @@ record Migration(String version, String script, int checksum) {
         "V9__stable_plans.sql",
         TIMELINE_FALLBACK,
         "V11__cheap_publication.sql",
+        "V12__emit.sql",
+        "V13__stream_changes.sql",
+        "V14__erasure.sql",
+        "V15__repartitioning.sql",
     };
 
     static List<Migration> all() {

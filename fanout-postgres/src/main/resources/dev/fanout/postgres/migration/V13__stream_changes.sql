@@ -1,0 +1,1 @@
+-- fanout: changing streams and children.

@@ -1,0 +1,1 @@
+-- fanout: changing the number of partitions.
