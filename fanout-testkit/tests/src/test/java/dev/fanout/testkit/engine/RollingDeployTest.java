@@ -209,7 +209,7 @@ class RollingDeployTest {
 
         hasty.fanout.rebuilds().start("c", Rebuilds.Option.BESIDE);
 
-        time.pass(PATIENT.leaseLength());
+        time.pass(PATIENT.leaseLength().minusMillis(1));
         assertThat(copies.dropped).isEmpty();
         time.pass(PATIENT.leaseLength());
         assertThat(copies.dropped).containsExactly(0);
