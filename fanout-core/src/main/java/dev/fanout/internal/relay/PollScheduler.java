@@ -39,17 +39,17 @@ final class PollScheduler {
         ASLEEP
     }
 
-    /** The load at which a relay takes the wake lock: 240 commits a second if a publication takes 0.5 ms. */
-    static final double WAKE_SHARE = 0.12;
+    /** The load at which a relay takes the wake lock: 200 commits a second if a publication takes 1 ms. */
+    static final double WAKE_SHARE = 0.2;
 
     /** The load that keeps a relay awake. It is below {@link #WAKE_SHARE} so that the lock rarely changes state. */
-    static final double BUSY_SHARE = 0.08;
+    static final double BUSY_SHARE = 0.16;
 
     /** The time over which the load is averaged, unless {@link Settings#awakeFor()} is much shorter. */
     static final Duration LOAD_WINDOW = Duration.ofMillis(250);
 
     /** The pause of an awake relay, as a multiple of a publication's duration. */
-    static final int PAUSE_FACTOR = 20;
+    static final int PAUSE_FACTOR = 10;
 
     /** The longest pause of an awake relay, which bounds the latency that batching adds. */
     static final Duration LONGEST_PAUSE = Duration.ofMillis(8);

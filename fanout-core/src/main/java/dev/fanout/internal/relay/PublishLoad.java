@@ -10,10 +10,10 @@ import java.time.Duration;
 final class PublishLoad {
 
     /** The lower bound of the estimate. It makes a high commit rate count as load even if polls take no time. */
-    static final long MIN_COST = Duration.ofNanos(250_000).toNanos();
+    static final long MIN_COST = Duration.ofNanos(500_000).toNanos();
 
     /** The upper bound of the share, so that a burst is forgotten within about one window. */
-    private static final double MAX_SHARE = 0.2;
+    private static final double MAX_SHARE = 0.4;
 
     private final double window;
     private long cost = MIN_COST;

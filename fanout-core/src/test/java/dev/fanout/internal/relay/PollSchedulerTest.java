@@ -91,8 +91,8 @@ class PollSchedulerTest {
     @CsvSource({
         "50, 1, 1000, ASLEEP",
         "50, 100, 1000, ASLEEP",
-        "400, 1, 250, ASLEEP",
-        "400, 1, 500, AWAKE",
+        "100, 1, 1000, ASLEEP",
+        "400, 1, 800, AWAKE",
         "50, 1, 5000, AWAKE",
         "1000, 1, 0, AWAKE"
     })
@@ -126,9 +126,9 @@ class PollSchedulerTest {
     @Test
     void it_stays_awake_at_a_load_that_would_not_wake_it_and_releases_the_lock_below_that() {
         fallAsleep();
-        publishForASecond(400, 1, 500);
+        publishForASecond(400, 1, 1000);
 
-        publishForASecond(200, 1, 500);
+        publishForASecond(180, 1, 1000);
         relay.afterEmptyPoll(NOTHING_RUNS, now, false);
         assertThat(lane.held).isTrue();
 
@@ -141,7 +141,7 @@ class PollSchedulerTest {
     void after_a_busy_period_it_polls_for_the_configured_time() {
         relay = new PollScheduler(Settings.defaults().awakeFor(Duration.ofSeconds(5)), lane, 0, 0);
         fallAsleep();
-        publishForASecond(400, 1, 500);
+        publishForASecond(400, 1, 1000);
 
         relay.afterEmptyPoll(NOTHING_RUNS, now + Duration.ofSeconds(4).toNanos(), false);
         assertThat(lane.held).isTrue();

@@ -87,8 +87,8 @@ record Form(
         return new Form(
                 true,
                 3,
-                Duration.ofMillis(300),
-                Duration.ofMillis(700),
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(2),
                 Duration.ofSeconds(6),
                 List.of(1, 8, 32),
                 50,
