@@ -13,22 +13,30 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.CsvFileSource;
 
 class PartitionFunctionTest {
 
-    /** Computed apart from the code. They MUST never change: a change would put one entity in two partitions. */
+    /** The SQL functions are tested with the same file. */
     @ParameterizedTest(name = "{0}/{1}/{2}")
-    @CsvSource({
-        "default, asset, 1,        1023bae1254e9255",
-        "default, asset, pump-7,   310eecbdd84a1913",
-        "default, asset, Größe-☃,  1a5fd5d61112032b",
-        "t1,      order, 😀,       546189eaeee3160d",
-        "a,       b,     c,        b34961bb0924e952"
-    })
-    void the_hash_is_fixed_for_ever(String tenant, String type, String id, String hex) {
-        assertThat(Long.toHexString(PartitionFunction.hash(new EntityRef(tenant, type, id))))
-                .isEqualTo(hex);
+    @CsvFileSource(resources = "partition-vectors.csv")
+    void the_hash_is_fixed_for_ever(
+            String tenant,
+            String type,
+            String id,
+            String entityHash,
+            String tenantHash,
+            int partitions,
+            int byEntity,
+            int byTenant) {
+        EntityRef entity = new EntityRef(tenant, type, id);
+        Layout.Stream tenants = new Layout.Stream(
+                1, "archive", Set.of(), partitions, 0, StreamSpec.Partitioner.TENANT, Duration.ofDays(7));
+
+        assertThat(PartitionFunction.hash(entity)).isEqualTo(Long.parseUnsignedLong(entityHash, 16));
+        assertThat(PartitionFunction.hash(tenant)).isEqualTo(Long.parseUnsignedLong(tenantHash, 16));
+        assertThat(PartitionFunction.partition(entity, partitions)).isEqualTo(byEntity);
+        assertThat(PartitionFunction.partition(entity, tenants)).isEqualTo(byTenant);
     }
 
     @Test
@@ -67,13 +75,6 @@ class PartitionFunctionTest {
                 .filter(Character::isLetter)
                 .collect(() -> new StringBuilder("x"), StringBuilder::appendCodePoint, StringBuilder::append)
                 .toString();
-    }
-
-    /** Computed apart from the code, like those above. */
-    @ParameterizedTest(name = "{0}")
-    @CsvSource({"default, d47084e0f7c5d5ad", "t1, 51bedeb748030edd", "Größe-☃, bfc0c42cfd15adbf"})
-    void the_hash_of_a_tenant_is_fixed_for_ever(String tenant, String hex) {
-        assertThat(Long.toHexString(PartitionFunction.hash(tenant))).isEqualTo(hex);
     }
 
     @Test
