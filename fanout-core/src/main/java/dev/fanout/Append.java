@@ -225,9 +225,25 @@ public final class Append {
         if (!"".equals(value)) {
             Names.checkText("value of header " + name, value, MAX_HEADER);
         }
+        if (name.equals(Event.REVISION_HEADER) && Revisions.parse(value) == 0) {
+            throw new IllegalArgumentException(
+                    "invalid value of header " + name + " " + Texts.quoted(value) + ": " + Revisions.RULE);
+        }
         Draft draft = new Draft(this);
         draft.headers.put(name, value);
         return new Append(draft);
+    }
+
+    /**
+     * States the {@linkplain Event#revision() revision} of every event of this append. Without it, each event gets the
+     * current revision of its type: the highest that this process's {@link Upcaster}s know.
+     *
+     * @param revision the revision, from 1. A process that does not know it leaves the events to other processes
+     * @return the append
+     * @throws IllegalArgumentException if the revision is out of range
+     */
+    public Append revision(int revision) {
+        return header(Event.REVISION_HEADER, Integer.toString(Revisions.check(revision)));
     }
 
     /**

@@ -40,6 +40,9 @@ public record Event(
         long tenantSequence,
         boolean replayed) {
 
+    /** The header that holds an event's {@link #revision()} as a decimal number. */
+    public static final String REVISION_HEADER = "fanout-revision";
+
     private static final int VERSION_BITS = 48;
 
     /** Checks that nothing is null and copies the headers. */
@@ -97,6 +100,24 @@ public record Event(
                         number,
                         tenantSequence,
                         replayed);
+    }
+
+    /**
+     * Returns the revision of the payload's format, which {@link Upcaster}s raise.
+     *
+     * @return the value of the header {@link #REVISION_HEADER}, or 1 if there is none
+     * @throws CodecException if the header is not a revision
+     */
+    public int revision() {
+        String value = headers.get(REVISION_HEADER);
+        int revision = value == null ? 1 : Revisions.parse(value);
+        if (revision == 0) {
+            throw new CodecException(
+                    entity + " version " + version + " has an invalid header " + REVISION_HEADER + ": "
+                            + Revisions.RULE,
+                    null);
+        }
+        return revision;
     }
 
     /** {@return a copy of this event with {@link #replayed()} set} */

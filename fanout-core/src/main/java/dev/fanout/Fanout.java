@@ -137,6 +137,7 @@ public final class Fanout<T> implements AutoCloseable {
                 batch,
                 engine.routingTable(tx, batch),
                 engine.engineConfig().codec(),
+                engine.engineConfig().upcasters(),
                 engine.engineConfig().settings(),
                 engine.store().platform());
     }
@@ -238,6 +239,9 @@ public final class Fanout<T> implements AutoCloseable {
      *
      * <p>Sequence numbers have no gaps. If the first event's number is above {@code after + 1}, retention has removed
      * the events in between. Retention never removes a tenant's last event.
+     *
+     * <p>Events are {@linkplain Upcaster upcast}. A page ends before an event whose upcaster fails or whose revision
+     * this process does not know. If that event is the first, this method throws {@link FanoutException}.
      *
      * @param stream a stream that is partitioned by tenant; this process need not declare it
      * @param tenant the tenant

@@ -87,6 +87,18 @@ public final class FanoutBuilder<T> {
     }
 
     /**
+     * Registers an upcaster, which converts stored events of an older revision when they are read. The order of
+     * registration does not matter. {@link #build()} refuses duplicates, cycles, and chains with a missing link.
+     *
+     * @param upcaster the upcaster; there are none by default
+     * @return this builder
+     */
+    public FanoutBuilder<T> upcaster(Upcaster upcaster) {
+        delegate.upcaster(Objects.requireNonNull(upcaster, "upcaster"));
+        return this;
+    }
+
+    /**
      * Sets the engine's timeouts, intervals and size limits.
      *
      * @param settings the settings; {@link Settings#defaults()} by default

@@ -200,6 +200,7 @@ public final class AppliedAwaiter<T> {
                 known = new AppliedProbe(
                         engine.store(),
                         upstreamChain,
+                        engine.engineConfig().upcasters(),
                         appended,
                         engine.engineConfig().settings().handlerTimeout());
                 appliedProbe = known;

@@ -180,7 +180,10 @@ public final class DefaultChildren<T> implements Children<T> {
 
     @Override
     public void repair(String child, Inventory inventory, Verified.Mismatch mismatch) throws Exception {
-        projectionVerifier(child, inventory).repair(Objects.requireNonNull(mismatch, "mismatch"));
+        projectionVerifier(child, inventory)
+                .repair(
+                        Objects.requireNonNull(mismatch, "mismatch"),
+                        engine.engineConfig().upcasters());
     }
 
     private ProjectionVerifier projectionVerifier(String child, Inventory inventory) {

@@ -13,11 +13,13 @@ import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.consumer.ItemClaimer;
+import dev.fanout.internal.consumer.ItemUpcaster;
 import dev.fanout.internal.engine.DeliveryInterceptorDecorator;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.json.JsonbValidator;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues;
@@ -40,11 +42,15 @@ public final class DefaultQueue implements Queue {
 
     private final String name;
     private final Engine<?> engine;
+    private final ItemUpcaster itemUpcaster;
     private volatile boolean known;
 
     public DefaultQueue(String name, Engine<?> engine) {
         this.name = name;
         this.engine = engine;
+        EngineConfig<?> config = engine.engineConfig();
+        this.itemUpcaster =
+                new ItemUpcaster(name, config.upcasters(), config.settings().retryBackoff(), config.warnings());
     }
 
     @Override
@@ -142,18 +148,20 @@ public final class DefaultQueue implements Queue {
 
     @Override
     public List<Item> claim(int most, Duration lease) {
-        List<Item> items = itemClaimer().claim(checkClaimSize(most), ConsumerSpec.checkLease(lease));
+        ItemClaimer itemClaimer = itemClaimer();
+        List<Item> items = itemClaimer.claim(checkClaimSize(most), ConsumerSpec.checkLease(lease));
         checkKnown(items);
-        return items;
+        return itemUpcaster.claimed(items, itemClaimer);
     }
 
     @Override
     public List<Item> claim(String tenant, String instance, int most, Duration lease) {
         InstanceSpec named = named(tenant, instance);
+        ItemClaimer itemClaimer = itemClaimer();
         List<Item> items =
-                itemClaimer().claim(named.tenant(), named.id(), checkClaimSize(most), ConsumerSpec.checkLease(lease));
+                itemClaimer.claim(named.tenant(), named.id(), checkClaimSize(most), ConsumerSpec.checkLease(lease));
         checkKnown(items);
-        return items;
+        return itemUpcaster.claimed(items, itemClaimer);
     }
 
     private static int checkClaimSize(int most) {
@@ -210,8 +218,8 @@ public final class DefaultQueue implements Queue {
         return engine.consumerManager()
                 .consume(
                         name,
-                        DeliveryInterceptorDecorator.consumer(
-                                engine.engineConfig().interceptorChain(), name, spec));
+                        itemUpcaster.consumer(DeliveryInterceptorDecorator.consumer(
+                                engine.engineConfig().interceptorChain(), name, spec)));
     }
 
     @Override
@@ -219,7 +227,7 @@ public final class DefaultQueue implements Queue {
         InstanceSpec named = named(tenant, instance);
         List<Dead> dead = itemClaimer().dead(named.tenant(), named.id(), checkLimit(limit));
         checkKnown(dead);
-        return dead;
+        return dead.stream().map(itemUpcaster::dead).toList();
     }
 
     @Override

@@ -10,6 +10,7 @@ import dev.fanout.Verified;
 import dev.fanout.Verified.Kind;
 import dev.fanout.Verified.Mismatch;
 import dev.fanout.internal.topology.EventsBeforeAttachment;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Attachments.Holding;
 import dev.fanout.spi.Attachments.Stored;
 import dev.fanout.spi.Cursors.Gate;
@@ -183,12 +184,12 @@ final class ProjectionVerifier {
     }
 
     /** Removes an excess or newer entry first, because the derived store would reject an older version. */
-    void repair(Mismatch mismatch) throws Exception {
+    void repair(Mismatch mismatch, Upcasters upcasters) throws Exception {
         EntityRef entity = mismatch.entity();
         if (mismatch.kind() == Kind.EXCESS || mismatch.kind() == Kind.AHEAD) {
             inventory.remove(entity);
         }
-        Optional<Event> last = store.log().event(entity, gate(entity));
+        Optional<Event> last = store.log().event(entity, gate(entity)).map(upcasters::upcast);
         if (last.isPresent()) {
             int incarnation = store.leases().survey().incarnation().no();
             inventory.reapply(last.get().in(incarnation));

@@ -8,6 +8,7 @@ import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
+import java.util.ArrayList;
 import java.util.List;
 
 /** Reads the events of a tenant, in any process. */
@@ -33,8 +34,21 @@ public final class TenantEventReader {
         }
         Store<?> store = engine.requireOpen();
         Settings settings = engine.engineConfig().settings();
-        return store.tenants()
-                .read(numbering(stream).no(), tenant, after, settings.slabRecords(), settings.slabBytes());
+        return upcast(store.tenants()
+                .read(numbering(stream).no(), tenant, after, settings.slabRecords(), settings.slabBytes()));
+    }
+
+    /** Ends the page before an event that cannot be upcast, so that the caller receives all events up to it. */
+    private List<Event> upcast(List<Event> stored) {
+        List<Event> page = new ArrayList<>(stored.size());
+        try {
+            stored.forEach(event -> page.add(engine.engineConfig().upcasters().upcast(event)));
+        } catch (FanoutException unreadable) {
+            if (page.isEmpty()) {
+                throw unreadable;
+            }
+        }
+        return page;
     }
 
     private Layout.Stream numbering(String name) {

@@ -6,6 +6,7 @@ import dev.fanout.AppendRefusedException;
 import dev.fanout.Appended;
 import dev.fanout.Codec;
 import dev.fanout.Settings;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Result;
@@ -14,6 +15,7 @@ import dev.fanout.spi.Platform;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -48,7 +50,12 @@ public final class AppendPlan {
      * @throws AppendRefusedException if any append in the batch is invalid
      */
     public static AppendPlan of(
-            List<Append> batch, AppendRoutingTable routingTable, Codec codec, Settings settings, Platform platform) {
+            List<Append> batch,
+            AppendRoutingTable routingTable,
+            Codec codec,
+            Upcasters upcasters,
+            Settings settings,
+            Platform platform) {
         if (batch.isEmpty()) {
             throw new AppendRefusedException("an empty batch was appended; pass at least one append");
         }
@@ -58,7 +65,7 @@ public final class AppendPlan {
         for (Append append : batch) {
             refuseWithoutEvent(append);
             AppendRoutingTable.TargetStreams targetStreams = routingTable.of(append);
-            resolved.add(resolve(append, targetStreams, encoder, platform));
+            resolved.add(resolve(append, targetStreams, encoder, upcasters, platform));
             streams.add(targetStreams.names());
         }
         if (batch.size() == 1) {
@@ -112,14 +119,18 @@ public final class AppendPlan {
             Append append,
             AppendRoutingTable.TargetStreams targetStreams,
             AppendPayloadEncoder encoder,
+            Upcasters upcasters,
             Platform platform) {
         List<Route> where = targetStreams.routes(append.entity());
-        long headers = NewEvent.size(append.headers());
+        long sharedBytes = NewEvent.size(append.headers());
         List<NewEvent> events = new ArrayList<>(append.events().size());
         for (Append.NewEvent event : append.events()) {
-            String payload = encoder.encode(event.payload(), "payload of " + event.type(), headers);
+            Map<String, String> headers =
+                    event.deleted() ? append.headers() : upcasters.stamp(event.type(), append.headers());
+            long headerBytes = headers.size() == append.headers().size() ? sharedBytes : NewEvent.size(headers);
+            String payload = encoder.encode(event.payload(), "payload of " + event.type(), headerBytes);
             UUID id = randomId(platform);
-            events.add(new NewEvent(id, event.type(), payload, append.headers(), event.deleted(), where));
+            events.add(new NewEvent(id, event.type(), payload, headers, event.deleted(), where));
         }
         Optional<String> state =
                 append.state().map(content -> encoder.encode(content, "state of " + append.entity(), 0));

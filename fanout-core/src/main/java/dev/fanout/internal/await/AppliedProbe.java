@@ -9,6 +9,7 @@ import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.internal.topology.UpstreamChain.Link;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
@@ -25,15 +26,18 @@ public final class AppliedProbe {
 
     private final Store<?> store;
     private final UpstreamChain upstreamChain;
+    private final Upcasters upcasters;
     private final Duration timeout;
     private final EntityRef entity;
     private final long first;
     private Appended.Id awaited;
     private boolean passes;
 
-    public AppliedProbe(Store<?> store, UpstreamChain upstreamChain, Appended appended, Duration timeout) {
+    public AppliedProbe(
+            Store<?> store, UpstreamChain upstreamChain, Upcasters upcasters, Appended appended, Duration timeout) {
         this.store = store;
         this.upstreamChain = upstreamChain;
+        this.upcasters = upcasters;
         this.timeout = timeout;
         this.entity = appended.entity();
         this.first = appended.events().get(0).version();
@@ -112,9 +116,13 @@ public final class AppliedProbe {
         return !passes;
     }
 
-    /** If a filter throws, the event counts as passing and the cursor decides. */
-    private boolean passes(Event event) {
+    /** If an upcaster or a filter throws, the event counts as passing and the cursor decides. */
+    private boolean passes(Event stored) {
+        if (upcasters.affects(stored) && !upstreamChain.childFilter().passesType(upcasters.finalType(stored))) {
+            return false;
+        }
         try (CallWatchdog callWatchdog = CallWatchdog.unreported(store.platform(), timeout)) {
+            Event event = upcasters.upcast(stored, callWatchdog);
             for (ChildFilter filter : upstreamChain.filters()) {
                 if (!filter.test(event, callWatchdog)) {
                     return false;

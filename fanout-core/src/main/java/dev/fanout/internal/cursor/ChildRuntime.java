@@ -11,6 +11,7 @@ import dev.fanout.internal.delivery.ProjectionInvoker;
 import dev.fanout.internal.delivery.TransactionalDelivery;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Forward;
 import dev.fanout.spi.LogRecord;
@@ -39,6 +40,7 @@ public record ChildRuntime<T>(
         ChildSpec<T> spec,
         ChildFilter childFilter,
         Supplier<ChildFilter> pathFilter,
+        Upcasters upcasters,
         ChildHealth childHealth,
         @Nullable StreamForwarding streamForwarding,
         BatchDelivery.@Nullable Factory queueDeliveryFactory,
@@ -46,7 +48,7 @@ public record ChildRuntime<T>(
         ChildSpec<T> intercepted,
         ChildSpec<T> interceptedForHistory) {
 
-    /** Creates a runtime without interceptors. */
+    /** Creates a runtime without interceptors or upcasters. */
     ChildRuntime(
             ChildSpec<T> spec,
             ChildFilter childFilter,
@@ -59,6 +61,7 @@ public record ChildRuntime<T>(
                 spec,
                 childFilter,
                 pathFilter,
+                Upcasters.NONE,
                 childHealth,
                 streamForwarding,
                 queueDeliveryFactory,
@@ -75,6 +78,7 @@ public record ChildRuntime<T>(
                 spec,
                 pathFilter.get(),
                 pathFilter,
+                upcasters,
                 childHealth,
                 null,
                 null,

@@ -34,6 +34,7 @@ import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
+import dev.fanout.internal.upcast.UnknownRevisionException;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
@@ -155,7 +156,9 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 childRuntime.childFilter(),
                 childRuntime.pathFilter(),
                 projectionInvoker,
-                cursorStoreAccess.source() == RecordSourceKind.HISTORY);
+                cursorStoreAccess.source() == RecordSourceKind.HISTORY,
+                childRuntime.upcasters(),
+                childRuntime.streamForwarding() != null);
         MemoryBudget memoryBudget = cursorContext.memoryBudget();
         this.parkedRedelivery = new ParkedRedelivery<>(
                 attachment,
@@ -286,6 +289,8 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
             listener.reloaded(lease.resource());
             invalidate();
             return NextStep.NOW;
+        } catch (UnknownRevisionException unknown) {
+            return pausePartition(unknown.outcome());
         } catch (UnreadableException | OutOfMemoryError cause) {
             return shrinkBatch(cause);
         } catch (RuntimeException failure) {

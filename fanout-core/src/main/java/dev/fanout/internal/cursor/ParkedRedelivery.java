@@ -12,6 +12,7 @@ import dev.fanout.internal.delivery.ChildFilterRunner;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.Disposition;
+import dev.fanout.internal.upcast.UnknownRevisionException;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
@@ -175,7 +176,7 @@ final class ParkedRedelivery<T> {
      * The result of filtering parked events. They are filtered on redelivery because the filter may be what failed, and
      * it never saw the events that were parked behind the first.
      *
-     * @param events the events before the first one for which the filter failed
+     * @param events the upcast events before the first one for which an upcaster or the filter failed
      * @param filtered those that the filter rejected, by position
      * @param failure the filter's failure, or null
      */
@@ -186,11 +187,13 @@ final class ParkedRedelivery<T> {
 
     private FilteredPage filter(List<LogRecord> events) {
         Map<Long, Disposition> filtered = new HashMap<>();
-        return childFilterRunner.filter(events, filtered, Set.of()).failures().stream()
-                .findFirst()
-                .map(filterFailure ->
-                        new FilteredPage(events.subList(0, filterFailure.index()), filtered, filterFailure.outcome()))
-                .orElseGet(() -> new FilteredPage(events, filtered, null));
+        ChildFilterRunner.FilterResult result = childFilterRunner.filter(events, filtered, Set.of());
+        if (!result.failures().isEmpty()) {
+            ChildFilterRunner.FilterFailure first = result.failures().get(0);
+            return new FilteredPage(result.examined().subList(0, first.index()), filtered, first.outcome());
+        }
+        UnknownRevisionException unknown = result.unknownRevision();
+        return new FilteredPage(result.examined(), filtered, unknown == null ? null : unknown.outcome());
     }
 
     private static Parking freeing(Freed freed) {

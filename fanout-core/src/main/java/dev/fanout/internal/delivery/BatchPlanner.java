@@ -2,6 +2,7 @@
 package dev.fanout.internal.delivery;
 
 import dev.fanout.Outcome;
+import dev.fanout.internal.upcast.UnknownRevisionException;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
@@ -38,6 +39,7 @@ public final class BatchPlanner {
      * @param batchSize how many leading records form the batch
      * @param latestOnly whether to skip an event that a newer one in the batch supersedes
      * @param begun the start of the step, in monotonic nanoseconds
+     * @throws UnknownRevisionException if this process does not know the first record's revision
      */
     public BatchPlanner(
             List<LogRecord> records,
@@ -56,6 +58,10 @@ public final class BatchPlanner {
         retryTracker.inBackoff(begun).forEach(entity -> deferredFrom.put(entity, 0L));
         ChildFilterRunner.FilterResult filtered = filter(records);
         List<LogRecord> seen = filtered.examined();
+        UnknownRevisionException unknown = filtered.unknownRevision();
+        if (unknown != null && seen.isEmpty()) {
+            throw unknown;
+        }
         this.fullyFiltered = seen.size() == records.size();
         this.plan = new BatchPlan(seen, batchSize, settled, gatesOf(seen), this::isDeferred, latestOnly);
         recordFilterFailures(filtered);
@@ -130,9 +136,12 @@ public final class BatchPlanner {
                 plan.unsettled().stream().map(BatchPlan.Due::entityNo).collect(Collectors.toSet());
         for (ChildFilterRunner.FilterFailure one : filtered.failures()) {
             long entity = one.record().entityNo();
-            // A parked entity is known to fail, so it says nothing about the child's health.
+            Gate gate = gates.getOrDefault(entity, Gate.OPEN);
+            // A parked entity is known to fail, so it says nothing about the child's health. An event that is already
+            // applied must not park its entity.
             if (!withEarlier.contains(entity)
-                    && !gates.getOrDefault(entity, Gate.OPEN).parked()) {
+                    && !gate.parked()
+                    && one.record().event().version() > gate.version()) {
                 retryTracker.failed(one.record(), one.outcome(), platform.nanoTime());
                 lastFailure = one.outcome();
             }

@@ -5,6 +5,8 @@ import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.upcast.UnknownRevisionException;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.LogRecord;
 import java.util.ArrayList;
@@ -13,10 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a child's filter to records. Anything that the filter throws is a failure of that event. A filter function is
- * user code, so it has the same timeout as a projection call ({@link CallWatchdog#test}).
+ * Upcasts records and applies a child's filter to them. Anything that an upcaster or the filter throws is a failure of
+ * that event. Both are user code, so they have the same timeout as a projection call ({@link CallWatchdog#test}).
+ *
+ * <p>The type is tested before an upcaster runs, so a failing upcaster or an unknown revision affects only the children
+ * that subscribe to the type.
  */
 public final class ChildFilterRunner {
 
@@ -24,6 +30,8 @@ public final class ChildFilterRunner {
     private final Supplier<ChildFilter> pathFilter;
     private final ProjectionInvoker projectionInvoker;
     private final boolean isBackfill;
+    private final Upcasters upcasters;
+    private final boolean isForwarding;
 
     /**
      * Creates the filter runner of a partition.
@@ -31,16 +39,21 @@ public final class ChildFilterRunner {
      * @param pathFilter supplies all filters on the delivery path, for records that a rebuild parked and that did not pass the
      *     parents
      * @param isBackfill whether the records come from a rebuild
+     * @param isForwarding whether the child publishes to a stream, and so needs payloads only for its filter
      */
     public ChildFilterRunner(
             ChildFilter childFilter,
             Supplier<ChildFilter> pathFilter,
             ProjectionInvoker projectionInvoker,
-            boolean isBackfill) {
+            boolean isBackfill,
+            Upcasters upcasters,
+            boolean isForwarding) {
         this.childFilter = childFilter;
         this.pathFilter = pathFilter;
         this.projectionInvoker = projectionInvoker;
         this.isBackfill = isBackfill;
+        this.upcasters = upcasters;
+        this.isForwarding = isForwarding;
     }
 
     /** A record for which the filter failed, with its index in the input. */
@@ -49,18 +62,22 @@ public final class ChildFilterRunner {
     /**
      * The result of filtering.
      *
-     * @param examined the examined prefix of the input. It ends at a record on which the filter timed out: the next may
-     *     take as long, and shutdown or a lost lease must not wait for them all
+     * @param examined the examined prefix of the input, in which the accepted records are upcast. It ends at a record
+     *     on which the filter timed out: the next may take as long, and shutdown or a lost lease must not wait for them all
      * @param failures the filter's failures, at most one per entity
+     * @param unknownRevision set if the prefix ends before a record whose revision this process does not know
      */
-    public record FilterResult(List<LogRecord> examined, List<FilterFailure> failures) {}
+    public record FilterResult(
+            List<LogRecord> examined,
+            List<FilterFailure> failures,
+            @Nullable UnknownRevisionException unknownRevision) {}
 
     /**
      * Returns whether events behind a parked one are filtered only on requeue. False for a history, which contains
      * events that would never have reached the child.
      */
     public boolean defersParked() {
-        return !childFilter.acceptsAll() && !isBackfill;
+        return (!childFilter.acceptsAll() || !upcasters.isEmpty()) && !isBackfill;
     }
 
     /**
@@ -71,9 +88,10 @@ public final class ChildFilterRunner {
      * @param deferred the entities whose records to skip
      */
     public FilterResult filter(List<LogRecord> records, Map<Long, Disposition> settled, Set<Long> deferred) {
-        if (childFilter.acceptsAll() && records.stream().noneMatch(ChildFilterRunner::isLeftByRebuild)) {
-            return new FilterResult(records, List.of());
+        if (childFilter.acceptsAll() && records.stream().noneMatch(this::needsExamination)) {
+            return new FilterResult(records, List.of(), null);
         }
+        List<LogRecord> examined = new ArrayList<>(records);
         Set<Long> skipped = new HashSet<>(deferred);
         List<FilterFailure> failures = new ArrayList<>();
         try (CallWatchdog callWatchdog = projectionInvoker.callWatchdog()) {
@@ -84,19 +102,43 @@ public final class ChildFilterRunner {
                 }
                 try {
                     ChildFilter filter = isLeftByRebuild(record) ? pathFilter.get() : childFilter;
-                    if (!filter.test(record.event(), callWatchdog)) {
+                    LogRecord accepted = accept(record, filter, callWatchdog);
+                    if (accepted == null) {
                         settled.put(record.position(), Disposition.FILTERED);
+                    } else {
+                        examined.set(i, accepted);
                     }
+                } catch (UnknownRevisionException unknown) {
+                    return new FilterResult(examined.subList(0, i), failures, unknown);
                 } catch (Throwable failure) {
                     skipped.add(record.entityNo());
                     failures.add(new FilterFailure(i, record, Outcome.failed(failure)));
                     if (failure instanceof HandlerTimeoutException) {
-                        return new FilterResult(records.subList(0, i + 1), failures);
+                        return new FilterResult(examined.subList(0, i + 1), failures, null);
                     }
                 }
             }
         }
-        return new FilterResult(records, failures);
+        return new FilterResult(examined, failures, null);
+    }
+
+    /** Returns the record to deliver, or null if the filter rejects it. */
+    private @Nullable LogRecord accept(LogRecord stored, ChildFilter filter, CallWatchdog callWatchdog) {
+        LogRecord record = stored;
+        if (upcasters.affects(stored.event())) {
+            if (!filter.passesType(upcasters.finalType(stored.event()))) {
+                return null;
+            }
+            if (isForwarding && filter.testsTypeOnly()) {
+                return stored;
+            }
+            record = upcasters.upcast(stored, callWatchdog);
+        }
+        return filter.test(record.event(), callWatchdog) ? record : null;
+    }
+
+    private boolean needsExamination(LogRecord record) {
+        return isLeftByRebuild(record) || upcasters.affects(record.event());
     }
 
     private static boolean isLeftByRebuild(LogRecord record) {

@@ -11,6 +11,7 @@ import dev.fanout.Payload;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
+import dev.fanout.Upcaster;
 import dev.fanout.internal.append.InterceptorChain;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.log.MemoryBudget;
@@ -19,6 +20,7 @@ import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.topology.ChildValidator;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.StreamTreeValidator;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Limits;
 import dev.fanout.spi.Store;
 import java.time.Duration;
@@ -46,6 +48,7 @@ public final class EngineBuilder<T> {
     private final Map<String, Function<Payload, Predicate<Event>>> instanceFilters = new LinkedHashMap<>();
     private final List<FanoutListener> addedListeners = new ArrayList<>();
     private final List<FanoutInterceptor> interceptors = new ArrayList<>();
+    private final List<Upcaster> upcasters = new ArrayList<>();
     private Settings settings = Settings.defaults();
     private LagLimits lagLimits = LagLimits.defaults();
     private @Nullable Codec codec;
@@ -88,6 +91,10 @@ public final class EngineBuilder<T> {
         }
     }
 
+    public void upcaster(Upcaster value) {
+        upcasters.add(value);
+    }
+
     public void settings(Settings value) {
         settings = value;
     }
@@ -126,6 +133,7 @@ public final class EngineBuilder<T> {
         streams.keySet().forEach(this::checkNumberOfChildren);
         streams.values().forEach(this::checkFloor);
         Codec chosen = codec != null ? codec : Codecs.detect();
+        Upcasters chains = Upcasters.of(upcasters, chosen);
         String name = nodeName != null
                 ? nodeName
                 : "node-" + Long.toHexString(store.platform().random());
@@ -139,6 +147,7 @@ public final class EngineBuilder<T> {
                 new MemoryBudget(settings),
                 lagLimits,
                 chosen,
+                chains,
                 ExceptionSafeCompositeListener.of(listener, addedListeners),
                 name,
                 warnings,

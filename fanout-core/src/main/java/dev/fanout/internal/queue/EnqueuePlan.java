@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.queue;
 
+import dev.fanout.CodecException;
 import dev.fanout.Event;
 import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.State;
+import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.upcast.UnknownRevisionException;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Blocks.Block;
 import dev.fanout.spi.Blocks.Decided;
@@ -14,6 +18,7 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Queues.Behind;
 import dev.fanout.spi.Queues.Item;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -22,7 +27,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -38,6 +45,8 @@ final class EnqueuePlan {
     /** Caps the items per step, however many instances match an event. */
     static final int MAX_ITEMS = 10_000;
 
+    private final Upcasters upcasters;
+    private final Duration upcastTimeout;
     private final ChildFilter childFilter;
     private final InstanceFilterRetrier instanceFilterRetrier;
     private final QueueDepthLimiter queueDepthLimiter;
@@ -54,6 +63,10 @@ final class EnqueuePlan {
     /** The instances that have yet to be offered the current record. */
     private final Deque<CachedInstance> remaining = new ArrayDeque<>();
 
+    /** The failures of upcasters, by event id. */
+    private final Map<UUID, Throwable> upcastFailures = new HashMap<>();
+
+    private @Nullable LogRecord current;
     private int offered;
     private long requeuedBelow;
     private boolean hung;
@@ -67,11 +80,14 @@ final class EnqueuePlan {
      * @param childFilter a filter that events must also pass, for every instance
      */
     EnqueuePlan(
+            QueueDeliveryFactory deliveryFactory,
             ChildFilter childFilter,
             InstanceFilterRetrier instanceFilterRetrier,
             QueueDepthLimiter queueDepthLimiter,
             HangIsolatingFilterInvoker calls,
             Platform platform) {
+        this.upcasters = deliveryFactory.upcasters();
+        this.upcastTimeout = deliveryFactory.settings().handlerTimeout();
         this.childFilter = childFilter;
         this.instanceFilterRetrier = instanceFilterRetrier;
         this.queueDepthLimiter = queueDepthLimiter;
@@ -92,22 +108,54 @@ final class EnqueuePlan {
      * resumes the loop on another thread after a call that hangs.
      *
      * @param records the records
+     * @param prepare returns the form of a record to offer, or null to skip it
      * @param candidates finds the instances whose declarative filter accepts a record
      */
-    void offerAll(List<LogRecord> records, Function<LogRecord, Collection<CachedInstance>> candidates) {
+    void offerAll(
+            List<LogRecord> records,
+            Function<LogRecord, @Nullable LogRecord> prepare,
+            Function<LogRecord, Collection<CachedInstance>> candidates) {
         calls.run(() -> {
             while (!remaining.isEmpty() || (offered < records.size() && !isFull())) {
-                LogRecord record = records.get(offered);
                 if (remaining.isEmpty()) {
-                    remaining.addAll(candidates.apply(record));
+                    current = prepare.apply(records.get(offered));
+                    remaining.addAll(current == null ? List.of() : candidates.apply(current));
                 }
                 while (!remaining.isEmpty()) {
-                    offer(remaining.getFirst(), record);
+                    offer(remaining.getFirst(), Objects.requireNonNull(current));
                     remaining.removeFirst();
                 }
                 offered++;
             }
         });
+    }
+
+    /**
+     * Upcasts a record that a catch-up or retry has read. If an upcaster fails, this method returns the stored record,
+     * and offering it counts as a failure of the instance's filter.
+     *
+     * @return the record, or null if the queue's filter rejects its type
+     * @throws UnknownRevisionException if this process does not know the record's revision
+     */
+    @Nullable
+    LogRecord upcast(LogRecord stored) {
+        if (!upcasters.affects(stored.event())) {
+            return stored;
+        }
+        if (!childFilter.passesType(upcasters.finalType(stored.event()))) {
+            return null;
+        }
+        try (CallWatchdog callWatchdog = CallWatchdog.unreported(platform, upcastTimeout)) {
+            return upcasters.upcast(stored, callWatchdog);
+        } catch (CodecException | HandlerTimeoutException failure) {
+            upcastFailures.put(stored.event().id(), failure);
+            return stored;
+        }
+    }
+
+    boolean hasUpcastFailed(LogRecord record) {
+        return !upcastFailures.isEmpty()
+                && upcastFailures.containsKey(record.event().id());
     }
 
     /** Returns how many records {@link #offerAll} has offered to all their candidates. */
@@ -192,6 +240,9 @@ final class EnqueuePlan {
     }
 
     private boolean passes(CachedInstance instance, LogRecord record) throws Throwable {
+        if (hasUpcastFailed(record)) {
+            throw Objects.requireNonNull(upcastFailures.get(record.event().id()));
+        }
         if (!childFilter.passesDeclarative(record.event())) {
             return false;
         }

@@ -120,7 +120,7 @@ final class InstanceFilterRetrier {
         long upTo = 0;
         for (LogRecord record : store.undecided(
                 instance, entity, 0, PAGE, deliveryFactory.memoryBudget().maxBatchBytes())) {
-            if (one != null && wants(one, record) && !enqueuePlan.offerAgain(one, record)) {
+            if (one != null && !decide(one, record, enqueuePlan)) {
                 if (upTo > 0) {
                     enqueuePlan.decided(new Decided(instance, entity, upTo));
                 }
@@ -131,6 +131,15 @@ final class InstanceFilterRetrier {
         boolean isAll = store.undecided(instance, entity, upTo, 1, 1).isEmpty();
         enqueuePlan.decided(new Decided(instance, entity, isAll ? Decided.ALL : upTo));
         return true;
+    }
+
+    /** Returns whether the event is now enqueued or rejected. */
+    private boolean decide(CachedInstance one, LogRecord stored, EnqueuePlan enqueuePlan) {
+        LogRecord record = enqueuePlan.upcast(stored);
+        if (record == null || !(enqueuePlan.hasUpcastFailed(record) || wants(one, record))) {
+            return true;
+        }
+        return enqueuePlan.offerAgain(one, record);
     }
 
     /** Re-evaluates the declarative filter, which may have changed. */

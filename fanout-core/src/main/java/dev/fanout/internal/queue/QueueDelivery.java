@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Enqueues events for a queue's instances, atomically with the checkpoint that advances the queue's cursor. Filters are
@@ -139,8 +140,8 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
             Outcome later = Outcome.retry(deliveryFactory.settings().reconcileInterval());
             return List.of(new CallResult(events, new DeliveryResult(List.of(later), false)));
         }
-        EnqueuePlan enqueuePlan =
-                new EnqueuePlan(ChildFilter.ALL, instanceFilterRetrier, queueDepthLimiter, calls, platform);
+        EnqueuePlan enqueuePlan = new EnqueuePlan(
+                deliveryFactory, ChildFilter.ALL, instanceFilterRetrier, queueDepthLimiter, calls, platform);
         List<Outcome> outcomes = fanOut(events.stream().map(Due::record).toList(), enqueuePlan);
         DeliveryResult deliveryResult = new DeliveryResult(outcomes, false);
         plan.settle(events, outcomes);
@@ -155,7 +156,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
         long cursor = cursorState.cursor().position();
         enqueuePlan.requeuedBelow(cursor);
         try {
-            enqueuePlan.offerAll(records, record -> candidatesAtCursor(record, cursor));
+            enqueuePlan.offerAll(records, record -> record, record -> candidatesAtCursor(record, cursor));
             return Collections.nCopies(enqueuePlan.offered(), Outcome.applied());
         } catch (CodecException unreadable) {
             List<Outcome> outcomes = new ArrayList<>(Collections.nCopies(enqueuePlan.offered(), Outcome.applied()));
@@ -207,8 +208,8 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
     }
 
     private NextStep retry() {
-        EnqueuePlan enqueuePlan =
-                new EnqueuePlan(childFilter, instanceFilterRetrier, queueDepthLimiter, calls, platform);
+        EnqueuePlan enqueuePlan = new EnqueuePlan(
+                deliveryFactory, childFilter, instanceFilterRetrier, queueDepthLimiter, calls, platform);
         NextStep nextStep = instanceFilterRetrier.retry(enqueuePlan);
         writeInPlace(
                 new Enqueued(enqueuePlan.items(), List.of(), Set.of(), enqueuePlan.blocks(), Map.of()), enqueuePlan);
@@ -258,13 +259,16 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
         long end = batch.isEmpty()
                 ? cursor
                 : Math.min(cursor, batch.get(batch.size() - 1).position() + 1);
-        EnqueuePlan enqueuePlan =
-                new EnqueuePlan(childFilter, instanceFilterRetrier, queueDepthLimiter, calls, platform);
+        EnqueuePlan enqueuePlan = new EnqueuePlan(
+                deliveryFactory, childFilter, instanceFilterRetrier, queueDepthLimiter, calls, platform);
         Map<Long, Gate> gates =
                 cursorState.gates(batch.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
         List<LogRecord> records =
                 batch.stream().filter(record -> record.position() < cursor).toList();
-        enqueuePlan.offerAll(records, record -> isParked(record, gates) ? List.of() : candidatesBehind(record, due));
+        enqueuePlan.offerAll(
+                records,
+                stored -> isParked(stored, gates) ? null : enqueuePlan.upcast(stored),
+                record -> candidatesBehind(record, due, enqueuePlan));
         if (enqueuePlan.offered() < records.size()) {
             end = records.get(enqueuePlan.offered()).position();
         }
@@ -287,9 +291,16 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
         return gate.parked() && record.event().version() > gate.version();
     }
 
-    private Collection<CachedInstance> candidatesBehind(LogRecord record, Map<Long, Behind> due) {
-        return instanceCache.matching(record.event()).stream()
-                .filter(one -> {
+    private Collection<CachedInstance> candidatesBehind(
+            LogRecord record, Map<Long, Behind> due, EnqueuePlan enqueuePlan) {
+        // Without its current form, an event may match any instance of its tenant.
+        Stream<CachedInstance> matching = enqueuePlan.hasUpcastFailed(record)
+                ? due.keySet().stream()
+                        .map(instanceCache::find)
+                        .filter(one -> one != null
+                                && one.tenant().equals(record.event().entity().tenant()))
+                : instanceCache.matching(record.event()).stream();
+        return matching.filter(one -> {
                     Behind at = due.get(one.no());
                     return at != null && at.position() <= record.position();
                 })

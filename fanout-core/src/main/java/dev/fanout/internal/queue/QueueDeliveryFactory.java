@@ -10,6 +10,7 @@ import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Platform;
 
@@ -24,6 +25,7 @@ public record QueueDeliveryFactory(
         Attachment attachment,
         int partitions,
         IndexedInstanceCache instanceCache,
+        Upcasters upcasters,
         Settings settings,
         MemoryBudget memoryBudget,
         FanoutListener listener,

@@ -4,6 +4,7 @@ package dev.fanout.internal.topology;
 import dev.fanout.Event;
 import dev.fanout.Filter;
 import dev.fanout.internal.runtime.CallWatchdog;
+import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,19 @@ public record ChildFilter(
     /** Accepts every event. */
     public static final ChildFilter ALL = new ChildFilter(null, null);
 
+    /** Combines filters, which are tested in order. */
+    static ChildFilter allOf(List<ChildFilter> filters) {
+        return new ChildFilter(null, new AllOf(filters));
+    }
+
+    private record AllOf(List<ChildFilter> filters) implements Predicate<Event> {
+
+        @Override
+        public boolean test(Event event) {
+            return filters.stream().allMatch(one -> one.test(event));
+        }
+    }
+
     @Override
     public boolean test(Event event) {
         return passesDeclarative(event) && (function == null || function.test(event));
@@ -32,6 +46,18 @@ public record ChildFilter(
     /** Tests only the declarative filter, which runs no user code and needs no timeout. */
     public boolean passesDeclarative(Event event) {
         return declarative == null || declarative.passes(event);
+    }
+
+    /** Returns whether events of a type can pass. Runs no user code. */
+    public boolean passesType(String type) {
+        return (declarative == null || declarative.passesType(type))
+                && (!(function instanceof AllOf all) || all.filters().stream().allMatch(one -> one.passesType(type)));
+    }
+
+    /** Returns whether the result depends on nothing but the event's type. */
+    public boolean testsTypeOnly() {
+        return function == null
+                && (declarative == null || declarative.conditions().isEmpty());
     }
 
     /** Returns whether there is no filter, so that every event passes. */

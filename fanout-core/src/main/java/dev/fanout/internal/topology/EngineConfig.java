@@ -13,6 +13,7 @@ import dev.fanout.StreamSpec;
 import dev.fanout.internal.append.InterceptorChain;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.WarningThrottle;
+import dev.fanout.internal.upcast.Upcasters;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -38,6 +39,7 @@ public record EngineConfig<T>(
         MemoryBudget memoryBudget,
         LagLimits lagLimits,
         Codec codec,
+        Upcasters upcasters,
         FanoutListener listener,
         String nodeName,
         WarningThrottle warnings,
@@ -54,7 +56,7 @@ public record EngineConfig<T>(
     /**
      * Returns a child's filter.
      *
-     * @throws StartRefusedException if the child uses a function that is not registered
+     * @throws StartRefusedException if the child uses a function that is not registered, or a type that was renamed
      */
     public ChildFilter childFilter(ChildSpec<T> child) {
         String function = child.filterFunction();
@@ -63,6 +65,7 @@ public record EngineConfig<T>(
                     + "', which is not registered; registered functions: " + new TreeSet<>(filters.keySet())
                     + ": register it with filter(\"" + function + "\", ..)");
         }
+        upcasters.checkFilter(child.name(), child.filter());
         return new ChildFilter(child.filter(), function == null ? null : filters.get(function));
     }
 }

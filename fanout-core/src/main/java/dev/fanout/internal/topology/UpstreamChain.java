@@ -97,7 +97,7 @@ public record UpstreamChain(String root, List<Link> links) {
         if (filters.size() <= 1) {
             return filters.isEmpty() ? ChildFilter.ALL : filters.get(0);
         }
-        return new ChildFilter(null, event -> filters.stream().allMatch(one -> one.test(event)));
+        return ChildFilter.allOf(filters);
     }
 
     /** Returns the stream that a child's events are appended to: its own stream, or that stream's topmost ancestor. */

@@ -13,6 +13,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.json.Jackson3Codec;
 import dev.fanout.internal.runtime.TestPlatform;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Result;
@@ -273,6 +274,7 @@ class AppendPlanTest {
                 List.of(batch),
                 routingTable,
                 new Jackson3Codec(),
+                Upcasters.NONE,
                 Settings.defaults().payloadBytes(LIMIT),
                 new TestPlatform());
     }

@@ -14,6 +14,7 @@ import dev.fanout.internal.lag.PartitionFailureBuffer;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import java.time.Duration;
@@ -184,7 +185,13 @@ class ProjectionInvokerTest {
     }
 
     private ChildFilterRunner.FilterResult sift(Predicate<Event> function) {
-        return new ChildFilterRunner(new ChildFilter(null, function), () -> ChildFilter.ALL, projectionInvoker, false)
+        return new ChildFilterRunner(
+                        new ChildFilter(null, function),
+                        () -> ChildFilter.ALL,
+                        projectionInvoker,
+                        false,
+                        Upcasters.NONE,
+                        false)
                 .filter(records, settled, Set.of());
     }
 

@@ -184,6 +184,7 @@ class ArchitectureTest {
             "dev.fanout.internal",
             "json",
             "runtime",
+            "upcast",
             "log",
             "append",
             "topology",

@@ -5,6 +5,7 @@ import dev.fanout.Codec;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.FanoutListener;
+import dev.fanout.Upcaster;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.PostgresStoreCustomizer;
@@ -51,6 +52,12 @@ public final class FanoutAutoConfiguration {
     @Bean
     ListenerBeans fanoutListenerBeans(ObjectProvider<FanoutListener> listeners) {
         return new ListenerBeans(listeners);
+    }
+
+    /** A customizer, so that an application that builds the engine itself also applies it. */
+    @Bean
+    FanoutCustomizer fanoutUpcasters(ObjectProvider<Upcaster> upcasters) {
+        return builder -> upcasters.orderedStream().forEach(builder::upcaster);
     }
 
     /** Several data sources without a primary one fail the start. Backing off would leave projections silently idle. */

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts events of one type and {@linkplain Event#revision() revision} to the next revision, or to another type, when
+ * they are read. Stored events never change. Register upcasters with {@link FanoutBuilder#upcaster}. Immutable.
+ *
+ * <pre>{@code
+ * Upcaster.ofMap("order.placed", 1, payload -> payload.put("currency", "EUR"))
+ * }</pre>
+ *
+ * <p>The upcasters of a type form a chain from revision 1. Filters, projections and queue handlers receive the end of
+ * the chain. Tombstones are not upcast.
+ *
+ * <p>A conversion must be thread-safe, fast, and depend only on the event. If it throws, fanout parks the entity or
+ * marks the queue item as dead.
+ */
+public final class Upcaster {
+
+    private final String type;
+    private final int revision;
+    private final String targetType;
+    private final int targetRevision;
+    private final BiFunction<Event, Codec, String> conversion;
+
+    private Upcaster(
+            String type,
+            int revision,
+            String targetType,
+            int targetRevision,
+            BiFunction<Event, Codec, String> conversion) {
+        this.type = Names.checkPrintable("event type", type);
+        this.revision = Revisions.check(revision);
+        this.targetType = Names.checkPrintable("event type", targetType);
+        this.targetRevision = Revisions.check(targetRevision);
+        this.conversion = conversion;
+    }
+
+    /**
+     * Creates an upcaster that builds the new payload from the event. The function can decode the old payload to any
+     * class that the codec reads, including a Jackson tree.
+     *
+     * @param type the event type
+     * @param revision the revision that it reads, from 1; it produces the next one
+     * @param conversion returns the object to encode as the new payload, or a {@link Payload}; never null. A {@code
+     *     String} becomes a JSON string, so use {@link #ofJson} for JSON text
+     * @return the upcaster
+     * @throws IllegalArgumentException if the type or revision is invalid
+     */
+    public static Upcaster of(String type, int revision, Function<Event, ?> conversion) {
+        Objects.requireNonNull(conversion, "conversion");
+        return new Upcaster(type, revision, type, revision + 1, (event, codec) -> {
+            Object result = requireResult(conversion.apply(event));
+            return result instanceof Payload payload ? payload.json() : codec.encode(result);
+        });
+    }
+
+    /**
+     * Creates an upcaster that edits a JSON object in place. Objects are mutable maps and arrays are mutable lists. A
+     * whole number that fits is a {@code Long}, and any other number is a {@code BigDecimal}, so no digit is lost.
+     *
+     * @param type the event type
+     * @param revision the revision that it reads, from 1; it produces the next one
+     * @param edit changes the map, which the codec then encodes as the new payload
+     * @return the upcaster
+     * @throws IllegalArgumentException if the type or revision is invalid
+     */
+    public static Upcaster ofMap(String type, int revision, java.util.function.Consumer<Map<String, Object>> edit) {
+        Objects.requireNonNull(edit, "edit");
+        return of(type, revision, event -> {
+            Map<String, Object> members = JsonTrees.readObject(event.payload().json());
+            edit.accept(members);
+            return members;
+        });
+    }
+
+    /**
+     * Creates an upcaster that converts JSON text.
+     *
+     * @param type the event type
+     * @param revision the revision that it reads, from 1; it produces the next one
+     * @param conversion returns the new payload as one JSON document
+     * @return the upcaster
+     * @throws IllegalArgumentException if the type or revision is invalid
+     */
+    public static Upcaster ofJson(String type, int revision, UnaryOperator<String> conversion) {
+        Objects.requireNonNull(conversion, "conversion");
+        return new Upcaster(type, revision, type, revision + 1, (event, codec) -> {
+            String json = requireResult(conversion.apply(event.payload().json()));
+            codec.check(json);
+            return json;
+        });
+    }
+
+    /**
+     * Creates an upcaster that renames a type and keeps the payload.
+     *
+     * @param type the old event type
+     * @param revision the last revision of the old type
+     * @param newType the new event type
+     * @param newRevision the revision of the new type that has the same payload; 1 for a new name
+     * @return the upcaster
+     * @throws IllegalArgumentException if a type or revision is invalid, or the types are equal
+     */
+    public static Upcaster rename(String type, int revision, String newType, int newRevision) {
+        return of(type, revision, Event::payload).renameTo(newType, newRevision);
+    }
+
+    /**
+     * Returns a copy whose result is an event of another type, instead of the next revision of the same type.
+     *
+     * @param newType the new event type
+     * @param newRevision the revision of the new type that the converted payload has; 1 for a new name
+     * @return the upcaster
+     * @throws IllegalArgumentException if the type or revision is invalid, or the type is the old one
+     */
+    public Upcaster renameTo(String newType, int newRevision) {
+        if (type.equals(newType)) {
+            throw new IllegalArgumentException(
+                    "an upcaster renames '" + type + "' to itself: name another type, or omit the rename");
+        }
+        return new Upcaster(type, revision, newType, newRevision, conversion);
+    }
+
+    /** {@return the event type that this upcaster reads} */
+    public String type() {
+        return type;
+    }
+
+    /** {@return the revision that this upcaster reads} */
+    public int revision() {
+        return revision;
+    }
+
+    /** {@return the event type of the result} */
+    public String targetType() {
+        return targetType;
+    }
+
+    /** {@return the revision of the result} */
+    public int targetRevision() {
+        return targetRevision;
+    }
+
+    /**
+     * Converts one event, as the engine does. Use it to test an upcaster.
+     *
+     * @param event an event of this upcaster's type and revision, which this method does not check
+     * @param codec the codec of the new payload
+     * @return the event with the new type, revision and payload
+     * @throws CodecException if the old payload cannot be decoded, or the new one is not JSON
+     */
+    public Event apply(Event event, Codec codec) {
+        Payload payload = Payload.of(conversion.apply(event, codec), codec);
+        Map<String, String> headers = new HashMap<>(event.headers());
+        if (targetRevision == 1) {
+            headers.remove(Event.REVISION_HEADER);
+        } else {
+            headers.put(Event.REVISION_HEADER, Integer.toString(targetRevision));
+        }
+        return new Event(
+                event.id(),
+                event.entity(),
+                event.version(),
+                targetType,
+                payload,
+                headers,
+                event.occurredAt(),
+                event.deleted(),
+                event.incarnation(),
+                event.tenantSequence(),
+                event.replayed());
+    }
+
+    private static <R> R requireResult(@Nullable R result) {
+        if (result == null) {
+            throw new CodecException("the conversion returned null: return the new payload", null);
+        }
+        return result;
+    }
+
+    @Override
+    public String toString() {
+        return "upcaster from '" + type + "' revision " + revision + " to "
+                + (type.equals(targetType) ? "" : "'" + targetType + "' ") + "revision " + targetRevision;
+    }
+}

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.upcast;
+
+import dev.fanout.Codec;
+import dev.fanout.CodecException;
+import dev.fanout.Event;
+import dev.fanout.Filter;
+import dev.fanout.StartRefusedException;
+import dev.fanout.Upcaster;
+import dev.fanout.internal.runtime.CallWatchdog;
+import dev.fanout.internal.runtime.Throwables;
+import dev.fanout.spi.LogRecord;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The validated upcaster chains of an engine. Immutable.
+ *
+ * <p>The current revision of a type is the highest that an upcaster reads or produces, and 1 for any other type. Every
+ * revision below it has an upcaster. The current revision has one only if the type was renamed.
+ */
+public final class Upcasters {
+
+    /** Knows revision 1 of every type. */
+    public static final Upcasters NONE = new Upcasters(List.of(), null);
+
+    private final Map<TypeRevision, Upcaster> bySource = new LinkedHashMap<>();
+    private final Map<String, Integer> currentRevisions = new HashMap<>();
+    private final @Nullable Codec codec;
+
+    private record TypeRevision(String type, int revision) {
+
+        static TypeRevision targetOf(Upcaster upcaster) {
+            return new TypeRevision(upcaster.targetType(), upcaster.targetRevision());
+        }
+
+        @Override
+        public String toString() {
+            return "'" + type + "' revision " + revision;
+        }
+    }
+
+    private Upcasters(List<Upcaster> upcasters, @Nullable Codec codec) {
+        this.codec = codec;
+        for (Upcaster upcaster : upcasters) {
+            TypeRevision source = new TypeRevision(upcaster.type(), upcaster.revision());
+            if (bySource.putIfAbsent(source, upcaster) != null) {
+                throw new StartRefusedException("two upcasters read " + source + ": keep one, or merge them");
+            }
+            currentRevisions.merge(upcaster.type(), upcaster.revision(), Math::max);
+            currentRevisions.merge(upcaster.targetType(), upcaster.targetRevision(), Math::max);
+        }
+    }
+
+    /**
+     * Links upcasters into chains.
+     *
+     * @throws StartRefusedException if two read the same revision, a link is missing, or a chain is a cycle
+     */
+    public static Upcasters of(List<Upcaster> upcasters, Codec codec) {
+        Upcasters chains = new Upcasters(upcasters, codec);
+        chains.currentRevisions.forEach(chains::checkNoGap);
+        chains.bySource.keySet().forEach(chains::checkReachable);
+        chains.bySource.keySet().forEach(chains::checkNoCycle);
+        return chains;
+    }
+
+    private void checkNoGap(String type, int current) {
+        for (int revision = 1; revision < current; revision++) {
+            TypeRevision source = new TypeRevision(type, revision);
+            if (!bySource.containsKey(source)) {
+                throw new StartRefusedException("no upcaster reads " + source + ", although the type has revision "
+                        + current + ": register one, because a chain starts at revision 1 and has no gaps");
+            }
+        }
+    }
+
+    private void checkReachable(TypeRevision source) {
+        if (source.revision() > 1
+                && bySource.values().stream().map(TypeRevision::targetOf).noneMatch(source::equals)) {
+            throw new StartRefusedException("an upcaster reads " + source + ", which no upcaster produces because the"
+                    + " type was renamed before: continue the chain under the new name");
+        }
+    }
+
+    private void checkNoCycle(TypeRevision start) {
+        List<TypeRevision> path = new ArrayList<>();
+        for (TypeRevision at = start; at != null; at = next(at)) {
+            boolean isCycle = path.contains(at);
+            path.add(at);
+            if (isCycle) {
+                throw new StartRefusedException(
+                        "upcasters form a cycle: " + path + ". To reuse a type's name, rename to its next revision");
+            }
+        }
+    }
+
+    private @Nullable TypeRevision next(TypeRevision source) {
+        Upcaster upcaster = bySource.get(source);
+        return upcaster == null ? null : TypeRevision.targetOf(upcaster);
+    }
+
+    /**
+     * Checks that a rename does not silently take events away from a child.
+     *
+     * @throws StartRefusedException if the filter names a renamed type and rejects its new name
+     */
+    public void checkFilter(String child, @Nullable Filter filter) {
+        if (filter == null) {
+            return;
+        }
+        for (String type : filter.types()) {
+            String renamed = finalType(type, currentRevision(type));
+            if (!filter.passesType(renamed)) {
+                throw new StartRefusedException("child '" + child + "' subscribes to '" + type
+                        + "', which an upcaster renames to '" + renamed
+                        + "': subscribe to the new name, because filters see the upcast event");
+            }
+        }
+    }
+
+    public boolean isEmpty() {
+        return bySource.isEmpty();
+    }
+
+    /** Returns the headers to store with a new event: the caller's, and the current revision unless they state one. */
+    public Map<String, String> stamp(String type, Map<String, String> headers) {
+        if (isEmpty() || currentRevision(type) == 1 || headers.containsKey(Event.REVISION_HEADER)) {
+            return headers;
+        }
+        Map<String, String> stamped = new HashMap<>(headers);
+        stamped.put(Event.REVISION_HEADER, Integer.toString(currentRevision(type)));
+        return stamped;
+    }
+
+    /** Returns false if {@link #upcast(Event)} certainly returns its argument. Calls no user code and never throws. */
+    public boolean affects(Event stored) {
+        return (stored.headers().containsKey(Event.REVISION_HEADER)
+                        || (!isEmpty() && currentRevisions.containsKey(stored.type())))
+                && !stored.deleted();
+    }
+
+    /**
+     * Returns the type that an event has after upcasting. Calls no user code and never throws: an unknown or malformed
+     * revision counts as the current one.
+     */
+    public String finalType(Event stored) {
+        if (isEmpty() || stored.deleted()) {
+            return stored.type();
+        }
+        int current = currentRevision(stored.type());
+        try {
+            return finalType(stored.type(), Math.min(stored.revision(), current));
+        } catch (CodecException malformed) {
+            return finalType(stored.type(), current);
+        }
+    }
+
+    private String finalType(String type, int revision) {
+        String last = type;
+        for (TypeRevision at = new TypeRevision(type, revision); at != null; at = next(at)) {
+            last = at.type();
+        }
+        return last;
+    }
+
+    private int currentRevision(String type) {
+        return currentRevisions.getOrDefault(type, 1);
+    }
+
+    /**
+     * Returns an event in its current form. Returns the argument itself for a tombstone or a current event.
+     *
+     * @throws UnknownRevisionException if the revision is newer than this process knows
+     * @throws CodecException if an upcaster fails or the revision is malformed, so that a retry cannot help
+     */
+    public Event upcast(Event stored) {
+        Event event = stored;
+        for (Upcaster upcaster = first(stored);
+                upcaster != null;
+                upcaster = bySource.get(TypeRevision.targetOf(upcaster))) {
+            event = apply(upcaster, event);
+        }
+        return event;
+    }
+
+    /** As {@link #upcast(Event)}, limiting the upcasters to the watchdog's timeout. */
+    public Event upcast(Event stored, CallWatchdog callWatchdog) {
+        if (first(stored) == null) {
+            return stored;
+        }
+        Event[] result = {stored};
+        callWatchdog.test(
+                event -> {
+                    result[0] = upcast(event);
+                    return true;
+                },
+                stored);
+        return result[0];
+    }
+
+    /** As {@link #upcast(Event, CallWatchdog)}, for a record. */
+    public LogRecord upcast(LogRecord stored, CallWatchdog callWatchdog) {
+        Event event = upcast(stored.event(), callWatchdog);
+        return new LogRecord(stored.position(), stored.committedAt(), stored.entityNo(), stored.size(), event);
+    }
+
+    /** Returns an event in its current form, or as stored if that fails. For listings, which must stay readable. */
+    public Event upcastOrStored(Event stored) {
+        try {
+            return upcast(stored);
+        } catch (UnknownRevisionException | CodecException unreadable) {
+            return stored;
+        }
+    }
+
+    private @Nullable Upcaster first(Event stored) {
+        if (!affects(stored)) {
+            return null;
+        }
+        int revision = stored.revision();
+        int current = currentRevision(stored.type());
+        if (revision > current) {
+            throw new UnknownRevisionException(stored, current);
+        }
+        return bySource.get(new TypeRevision(stored.type(), revision));
+    }
+
+    private Event apply(Upcaster upcaster, Event event) {
+        try {
+            return upcaster.apply(event, Objects.requireNonNull(codec));
+        } catch (OutOfMemoryError transientFailure) {
+            throw transientFailure;
+        } catch (Throwable failure) {
+            throw new CodecException(
+                    "the " + upcaster + " failed for " + event.entity() + " version " + event.version() + ": "
+                            + Throwables.text(failure),
+                    failure);
+        }
+    }
+}
