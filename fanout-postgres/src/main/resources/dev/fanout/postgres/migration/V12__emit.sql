@@ -133,9 +133,40 @@ begin
                 message = pg_catalog.format('the value of header %s is too long', ${schema}.quoted_text(v_name)),
                 hint = 'Use at most 8192 characters, or move the value to the payload.';
         end if;
+        if v_name = 'fanout-revision' and (v_text !~ '^[0-9]{1,9}$' or v_text !~ '[1-9]') then
+            raise exception using errcode = 'invalid_parameter_value',
+                message = pg_catalog.format('invalid value of header fanout-revision %s', ${schema}.quoted_text(v_text)),
+                hint = 'Use a whole number from 1 to 999999999.';
+        end if;
         bytes := bytes + 4 * (pg_catalog.octet_length(v_text) - pg_catalog.octet_length(pg_catalog.translate(v_text, short_escapes, '')));
     end loop;
     return bytes + pg_catalog.octet_length(pg_catalog.convert_to(p_headers::text, 'UTF8'));
+end
+$$;
+
+-- Returns whether a printed jsonb document has a member name of more than p_max characters. A JSON path cannot list names without copying
+-- each value once per level. This function instead rewrites escaped backslashes and quotes as Unicode escapes and splits the text at the
+-- remaining quotes: every second part is then a string, and it is a name if a colon follows.
+create function ${schema}.has_longer_member_name(p_printed text, p_max integer) returns boolean
+language plpgsql stable strict as $$
+declare
+    backslash constant text := pg_catalog.chr(92);
+    part      text;
+    in_string boolean := false;
+    candidate text;
+begin
+    foreach part in array pg_catalog.string_to_array(pg_catalog.replace(pg_catalog.replace(
+            p_printed, backslash || backslash, backslash || 'u005c'), backslash || '"', backslash || 'u0022'), '"') loop
+        if in_string then
+            candidate := case when pg_catalog.octet_length(part) > p_max / 2 then part end;
+        elsif candidate is not null and pg_catalog.starts_with(part, ':') then
+            if ${schema}.is_longer(pg_catalog.convert_to(('"' || candidate || '"')::jsonb #>> '{}', 'UTF8'), p_max) then
+                return true;
+            end if;
+        end if;
+        in_string := not in_string;
+    end loop;
+    return false;
 end
 $$;
 
@@ -162,15 +193,13 @@ begin
 
     if pg_catalog.jsonb_path_exists(p_json, 'strict $.**{500} ? (@.type() == "array" || @.type() == "object")') then
         fault := 'is nested more than 500 levels deep';
-    elsif exists (select from pg_catalog.jsonb_path_query(p_json, 'strict $.** ? (@.type() == "number")') n (value)
-                   where pg_catalog.length(pg_catalog.translate(n.value::text, '-.', '')) > 1000) then
+    -- Not jsonb_path_query, whose time grows with the square of the number of results.
+    elsif exists (select from pg_catalog.jsonb_array_elements_text(
+                              pg_catalog.jsonb_path_query_array(p_json, 'strict $.** ? (@.type() == "number")')) n (value)
+                   where pg_catalog.octet_length(n.value) > 1000 and pg_catalog.length(pg_catalog.translate(n.value, '-.', '')) > 1000) then
         fault := 'has a number of more than 1000 digits';
-    elsif bytes > 50000 then
-        select 'has a member name of more than 50000 characters' into fault
-          from pg_catalog.jsonb_path_query(p_json, 'strict $.** ? (@.type() == "object")') o (value)
-         cross join lateral pg_catalog.jsonb_object_keys(o.value) k (name)
-         where pg_catalog.octet_length(k.name) > 25000 and ${schema}.is_longer(pg_catalog.convert_to(k.name, 'UTF8'), 50000)
-         limit 1;
+    elsif bytes > 50000 and ${schema}.has_longer_member_name(printed, 50000) then
+        fault := 'has a member name of more than 50000 characters';
     end if;
     if fault is not null then
         raise exception using errcode = 'program_limit_exceeded',
@@ -334,4 +363,4 @@ $$;
 -- only an appender can append.
 grant execute on function ${schema}.partition_hash, ${schema}.hash_partition, ${schema}.append_partition, ${schema}.wake_key,
     ${schema}.is_longer, ${schema}.checked_text, ${schema}.quoted_text, ${schema}.checked_header_bytes, ${schema}.checked_json,
-    ${schema}.check_streams, ${schema}.emit to public;
+    ${schema}.has_longer_member_name, ${schema}.check_streams, ${schema}.emit to public;

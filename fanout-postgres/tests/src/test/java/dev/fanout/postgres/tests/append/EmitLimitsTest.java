@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +26,7 @@ import org.postgresql.util.ServerErrorMessage;
 
 /** The SQL function {@code emit} accepts and refuses the same input as Java. */
 @FanoutTest
+@Tag("long")
 class EmitLimitsTest {
 
     private static final String INVALID = "22023";
@@ -115,6 +117,7 @@ class EmitLimitsTest {
                 more -> "9".repeat(1000 + more),
                 more -> "{\"a\": [-" + "9".repeat(500) + "." + "9".repeat(500 + more) + "]}",
                 more -> "1e" + (999 + more),
+                more -> "{\"a\\\\\": \":\", \"" + "\\\"\\\\\\n:".repeat(12_500) + "x".repeat(more) + "\": 1}",
                 more -> "[1e-" + (999 + more) + "]",
                 more -> "[{\"" + "😀".repeat(25_000) + "x".repeat(more) + "\": 1}]")) {
             assertBoundary(
@@ -128,6 +131,32 @@ class EmitLimitsTest {
                     .startsWith("state ");
         }
         assertThat(emit("'asset', 'digits', 'e', to_jsonb(repeat('9', 2000))")).isEqualTo(1);
+    }
+
+    @Test
+    void a_long_string_value_is_not_taken_for_a_member_name() {
+        assertThat(emit("'asset', 'strings', 'e', jsonb_build_array(repeat('x', 60000), ':', repeat('\":', 60000))"))
+                .isEqualTo(1);
+    }
+
+    @Test
+    void a_million_numbers_are_checked_in_linear_time() {
+        database.execute("set statement_timeout = '30s'; select fanout.emit('asset', 'numbers', 'e',"
+                + " to_jsonb(array_fill(1, array[1200000])), payload_bytes => 4000000)");
+
+        assertThat(database.number("select version from fanout.entity where id = 'numbers'"))
+                .isEqualTo(1);
+    }
+
+    @Test
+    void the_revision_header_must_be_a_revision() {
+        String arguments = "'asset', 'revised', 'e', headers => jsonb_build_object('fanout-revision', ?)";
+        for (String valid : List.of("1", "02", "999999999")) {
+            assertThat(emit(arguments, valid)).isPositive();
+        }
+        for (String invalid : List.of("", "0", "00", "-1", "+1", "1.0", "v2", " 1", "1\n", "١", "1000000000")) {
+            assertThat(refusal(arguments, invalid).getMessage()).contains("invalid value of header fanout-revision");
+        }
     }
 
     @Test
