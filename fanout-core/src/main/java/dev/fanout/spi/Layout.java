@@ -3,9 +3,11 @@ package dev.fanout.spi;
 
 import dev.fanout.Rebuild;
 import dev.fanout.Settings;
+import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec.Partitioner;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -16,8 +18,25 @@ import java.util.Set;
  * @param streams all streams
  * @param attachments all attached children, including paused but not detached ones
  * @param rebuilds the rebuilds in progress
+ * @param barriers for each attachment that still reads a sealed partition set, the index of that set, by attachment
+ *     number (see {@link Repartitioning})
  */
-public record Layout(List<Stream> streams, List<Attachment> attachments, List<Rebuilding> rebuilds) {
+public record Layout(
+        List<Stream> streams, List<Attachment> attachments, List<Rebuilding> rebuilds, Map<Integer, Integer> barriers) {
+
+    /** The maximum number of partitions in all sets of a stream. */
+    private static final int ALL_PARTITIONS = 4096;
+
+    /**
+     * Creates a layout in which every attachment reads its stream's current partition set.
+     *
+     * @param streams all streams
+     * @param attachments all attached children
+     * @param rebuilds the rebuilds in progress
+     */
+    public Layout(List<Stream> streams, List<Attachment> attachments, List<Rebuilding> rebuilds) {
+        this(streams, attachments, rebuilds, Map.of());
+    }
 
     /**
      * Creates a layout with no rebuilds in progress.
@@ -30,15 +49,36 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
     }
 
     /**
+     * The partitions that a stream publishes to between two repartitions. An entity's partition is {@code first} plus
+     * the unsigned remainder of its hash by {@code size}.
+     *
+     * @param index the number of earlier sets
+     * @param first the lowest partition
+     * @param size the number of partitions
+     */
+    public record PartitionSet(int index, int first, int size) {
+
+        /**
+         * Returns the end of the set.
+         *
+         * @return the highest partition plus one
+         */
+        public int end() {
+            return first + size;
+        }
+    }
+
+    /**
      * A stored stream.
      *
      * @param no the stream number in the store
      * @param name the stream's name
      * @param entityTypes the entity types routed to the stream
-     * @param partitions the number of partitions
+     * @param partitions the number of partitions, including sealed ones
      * @param lane the lane (outbox shard) that publishes the stream
      * @param partitioner how entities are assigned to partitions
      * @param retention the minimum time for which records are kept
+     * @param setSizes the sizes of the partition sets, oldest first; their sum is {@code partitions}
      */
     public record Stream(
             int no,
@@ -47,11 +87,67 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
             int partitions,
             int lane,
             Partitioner partitioner,
-            Duration retention) {
+            Duration retention,
+            List<Integer> setSizes) {
 
-        /** Copies the set. */
+        /** Copies the collections. */
         public Stream {
             entityTypes = Set.copyOf(entityTypes);
+            setSizes = List.copyOf(setSizes);
+        }
+
+        /**
+         * Creates a stream that was never repartitioned.
+         *
+         * @param no the stream number in the store
+         * @param name the stream's name
+         * @param entityTypes the entity types routed to the stream
+         * @param partitions the number of partitions
+         * @param lane the lane that publishes the stream
+         * @param partitioner how entities are assigned to partitions
+         * @param retention the minimum time for which records are kept
+         */
+        public Stream(
+                int no,
+                String name,
+                Set<String> entityTypes,
+                int partitions,
+                int lane,
+                Partitioner partitioner,
+                Duration retention) {
+            this(no, name, entityTypes, partitions, lane, partitioner, retention, List.of(partitions));
+        }
+
+        /**
+         * Returns whether the stream was ever repartitioned.
+         *
+         * @return true if it has more than one partition set
+         */
+        public boolean isRepartitioned() {
+            return setSizes.size() > 1;
+        }
+
+        /**
+         * Returns a partition set.
+         *
+         * @param index the number of earlier sets
+         * @return the set
+         */
+        public PartitionSet set(int index) {
+            int first = 0;
+            for (int earlier = 0; earlier < index; earlier++) {
+                first += setSizes.get(earlier);
+            }
+            return new PartitionSet(index, first, setSizes.get(index));
+        }
+
+        /**
+         * Returns the partition set that new records are published to.
+         *
+         * @return the last set
+         */
+        public PartitionSet currentSet() {
+            return set(setSizes.size() - 1);
         }
 
         /**
@@ -181,11 +277,70 @@ public record Layout(List<Stream> streams, List<Attachment> attachments, List<Re
         }
     }
 
-    /** Copies the lists. */
+    /** Copies the collections. */
     public Layout {
         streams = List.copyOf(streams);
         attachments = List.copyOf(attachments);
         rebuilds = List.copyOf(rebuilds);
+        barriers = Map.copyOf(barriers);
+    }
+
+    /**
+     * Returns the partition set that an attachment reads.
+     *
+     * @param attachment an attachment of this layout
+     * @return the set before its barrier, or the stream's current set if it has no barrier
+     */
+    public PartitionSet reading(Attachment attachment) {
+        Stream stream = stream(attachment.stream()).orElseThrow();
+        Integer sealed = barriers.get(attachment.no());
+        return sealed == null ? stream.currentSet() : stream.set(sealed);
+    }
+
+    /**
+     * Checks that a stream can get another partition set.
+     *
+     * @param stream the stream
+     * @param partitions the size of the new set
+     * @throws IllegalStateException if a child of the stream, or of a stream below it, is being rebuilt, or if the
+     *     stream would have too many partitions
+     */
+    public void checkMayRepartition(Stream stream, int partitions) {
+        for (Rebuilding rebuild : rebuilds) {
+            if (attachment(rebuild.child())
+                    .filter(child -> receivesFrom(child, stream))
+                    .isPresent()) {
+                throw new IllegalStateException("stream '" + stream.name() + "' cannot be repartitioned while child '"
+                        + rebuild.child() + "' is being rebuilt: wait for the rebuild to end, or cancel it");
+            }
+        }
+        if (stream.partitions() + partitions > ALL_PARTITIONS) {
+            throw new IllegalStateException("stream '" + stream.name() + "' has used " + stream.partitions() + " of "
+                    + ALL_PARTITIONS + " partition numbers and cannot get " + partitions
+                    + " more: choose fewer partitions, or declare a new stream");
+        }
+    }
+
+    private boolean receivesFrom(Attachment child, Stream stream) {
+        return child.stream() == stream.no()
+                || stream(child.stream())
+                        .flatMap(this::feeding)
+                        .filter(parent -> receivesFrom(parent, stream))
+                        .isPresent();
+    }
+
+    /**
+     * Checks that a child reads its stream's current partition set, which a rebuild requires.
+     *
+     * @param attachment the child's attachment
+     * @throws StartRefusedException if the child has a barrier
+     */
+    public void checkMayRebuild(Attachment attachment) {
+        if (barriers.containsKey(attachment.no())) {
+            throw new StartRefusedException("child '" + attachment.child() + "' cannot be rebuilt yet: it has not"
+                    + " finished the records from before its stream was repartitioned. Wait until it has, or detach"
+                    + " it, attach it at the tail and then rebuild it");
+        }
     }
 
     /**

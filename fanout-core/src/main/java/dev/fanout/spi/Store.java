@@ -153,6 +153,16 @@ public interface Store<T> extends AutoCloseable {
     Wakes wakes();
 
     /**
+     * Returns the operations that change the number of a stream's partitions.
+     *
+     * @return the same instance on every call
+     * @throws UnsupportedOperationException if the store cannot repartition, which is the default
+     */
+    default Repartitioning repartitioning() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support repartitioning");
+    }
+
+    /**
      * Closes all connections and threads that the store created. A data source supplied by the application stays open.
      */
     @Override

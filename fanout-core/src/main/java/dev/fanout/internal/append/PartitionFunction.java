@@ -25,12 +25,19 @@ public final class PartitionFunction {
         return (int) Long.remainderUnsigned(hash(entity), partitions);
     }
 
-    /** Returns an entity's partition according to the stream's partitioner. */
+    /** Returns an entity's partition in the stream's current partition set. */
     public static int partition(EntityRef entity, Layout.Stream stream) {
-        return switch (stream.partitioner()) {
-            case ENTITY -> partition(entity, stream.partitions());
-            case TENANT -> (int) Long.remainderUnsigned(hash(entity.tenant()), stream.partitions());
-        };
+        return partition(entity, stream, stream.currentSet());
+    }
+
+    /** Returns an entity's partition in one of the stream's partition sets, according to the stream's partitioner. */
+    public static int partition(EntityRef entity, Layout.Stream stream, Layout.PartitionSet set) {
+        long hash =
+                switch (stream.partitioner()) {
+                    case ENTITY -> hash(entity);
+                    case TENANT -> hash(entity.tenant());
+                };
+        return set.first() + (int) Long.remainderUnsigned(hash, set.size());
     }
 
     static long hash(String tenant) {
