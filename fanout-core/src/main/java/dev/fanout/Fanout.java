@@ -5,6 +5,7 @@ import dev.fanout.internal.admin.AppliedAwaiter;
 import dev.fanout.internal.admin.DefaultChildren;
 import dev.fanout.internal.admin.DefaultQueue;
 import dev.fanout.internal.admin.DefaultRebuilds;
+import dev.fanout.internal.admin.DefaultRepartition;
 import dev.fanout.internal.admin.StreamDeletion;
 import dev.fanout.internal.admin.TenantEventReader;
 import dev.fanout.internal.append.AppendPlan;
@@ -288,6 +289,28 @@ public final class Fanout<T> implements AutoCloseable {
     /** {@return the API for rebuilding derived stores, and for importing and pruning history} */
     public Rebuilds<T> rebuilds() {
         return new DefaultRebuilds<>(engine, this::append);
+    }
+
+    /**
+     * Changes the number of a stream's partitions while appends and deliveries continue. The change is one transaction,
+     * and is durable when this method returns. Events are then published to new partitions, whose numbers follow the
+     * old ones. Each child moves to them once it has finished the old ones, which preserves the order per entity.
+     *
+     * <p>Does nothing if the stream already has this number of partitions. From the first repartition on, the stored
+     * number overrides the declared one.
+     *
+     * @param stream the stream's name; this process need not declare it
+     * @param partitions 1 to 1024
+     * @return a handle that reports and awaits the children's progress
+     * @throws IllegalArgumentException if the stream does not exist, or the number is out of range
+     * @throws IllegalStateException if a child of the stream or of a stream below it is being rebuilt, an instance of
+     *     one of its queues is saturated or failing, or a node runs a release that cannot repartition
+     * @throws StoreUnavailableException if the database is unreachable; the call can be repeated
+     */
+    public Repartition repartition(String stream, int partitions) {
+        return DefaultRepartition.start(
+                engine,
+                StreamSpec.named(Objects.requireNonNull(stream, "stream")).partitions(partitions));
     }
 
     /**

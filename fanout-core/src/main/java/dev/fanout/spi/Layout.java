@@ -128,6 +128,21 @@ public record Layout(
         }
 
         /**
+         * Checks a declared number of partitions. Any number is accepted after a repartition, so that processes with
+         * the old and the new declaration can both start.
+         *
+         * @param declared the declared number
+         * @throws StartRefusedException if the stream was never repartitioned and has another number
+         */
+        public void checkPartitions(int declared) {
+            if (declared != partitions && !isRepartitioned()) {
+                throw new StartRefusedException("stream '" + name + "': stored partitions " + partitions + ", declared "
+                        + declared + "; stored settings win: declare the same, or first call repartition(\"" + name
+                        + "\", " + declared + ") in a process that declares " + partitions + " or omits the stream");
+            }
+        }
+
+        /**
          * Returns a partition set.
          *
          * @param index the number of earlier sets

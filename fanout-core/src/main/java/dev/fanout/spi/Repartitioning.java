@@ -25,6 +25,7 @@ import java.time.Instant;
  *   <li>A child that is attached from the beginning starts in the first set, and any other child in the current one.
  *       The blocked entities of a reattached queue move to that set, as in {@link #pass}.
  *   <li>{@link History#begin} calls {@link Layout#checkMayRebuild} under a lock that excludes {@link #repartition}.
+ *       It also refuses a delayed child whose new cursors would start before the end of a sealed partition.
  *   <li>{@link Queues#register} excludes {@link #pass}, puts no instance behind in a set that the queue has passed, and
  *       calls {@link #checkStart} for each new instance if those sets have a record.
  * </ul>

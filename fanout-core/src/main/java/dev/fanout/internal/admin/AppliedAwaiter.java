@@ -235,10 +235,9 @@ public final class AppliedAwaiter<T> {
 
         private Optional<Awaited> awaited(Layout layout) {
             return layout.attachment(child.name())
-                    .flatMap(attachment -> layout.stream(attachment.stream()))
-                    .map(stream -> new Awaited(
+                    .map(attachment -> new Awaited(
                             child.name(),
-                            PartitionFunction.partition(appended.entity(), stream),
+                            PartitionFunction.partition(appended.entity(), layout.stream(attachment.stream()).orElseThrow(), layout.reading(attachment)),
                             PartitionFunction.hash(appended.entity()),
                             appended.version()));
         }

@@ -189,8 +189,8 @@ public final class AppendRoutingTable {
                         () -> new StartRefusedException(
                                 "stream '" + spec.name()
                                         + "' is not stored yet: let one process that declares it reach the database with write access"));
-        if (stored.partitions() != spec.partitions()
-                || stored.partitioner() != spec.partitioner()
+        stored.checkPartitions(spec.partitions());
+        if (stored.partitioner() != spec.partitioner()
                 || !stored.entityTypes().equals(spec.entityTypes())) {
             throw new StartRefusedException("stream '" + spec.name() + "' is stored with " + stored.partitions()
                     + " partitions by " + stored.partitioner() + " for " + new TreeSet<>(stored.entityTypes())

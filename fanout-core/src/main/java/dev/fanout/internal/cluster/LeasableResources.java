@@ -35,7 +35,7 @@ public final class LeasableResources<T> {
         this.layout = layout;
         this.specs = specs;
         this.incarnation = incarnation;
-        layout.streams().forEach(stream -> add(new Resource.LaneResource<>(stream.lane()), Set.of(), Set.of()));
+        layout.streams().forEach(stream -> add(lane(stream.lane()), Set.of(), Set.of()));
         add(new Resource.RetentionResource<>(), Set.of(), Set.of());
         for (ChildSpec<T> spec : specs) {
             List<Attachment> attached = layout.attachments().stream()
@@ -55,16 +55,25 @@ public final class LeasableResources<T> {
         }
     }
 
+    private Resource<T> lane(int lane) {
+        int repartitions = layout.streams().stream()
+                .filter(stream -> stream.lane() == lane)
+                .mapToInt(stream -> stream.setSizes().size() - 1)
+                .sum();
+        return new Resource.LaneResource<>(lane, repartitions);
+    }
+
     private void addPartitions(ChildSpec<T> spec, Attachment attachment) {
         Layout.Stream stream = layout.stream(attachment.stream()).orElseThrow();
-        cursors += stream.partitions();
+        Layout.PartitionSet reading = layout.reading(attachment);
+        cursors += reading.size();
         if (attachment.paused()) {
             return;
         }
         Set<String> needs = NodeCapabilities.requiredToRun(attachment, layout);
         for (int no = 0; no < stream.partitions(); no++) {
             StreamPartition partition = new StreamPartition(stream.no(), no);
-            add(new Resource.PartitionResource<>(spec, attachment, partition, incarnation), needs, Set.of());
+            add(new Resource.PartitionResource<>(spec, attachment, partition, incarnation, reading), needs, Set.of());
         }
     }
 

@@ -18,8 +18,8 @@ public sealed interface Resource<T> {
     /** Returns the name under which the lease is stored. */
     String name();
 
-    /** One lane of the outbox, which a relay publishes. */
-    record LaneResource<T>(int no) implements Resource<T> {
+    /** One lane of the outbox, which a relay publishes. A repartition of one of its streams replaces the relay. */
+    record LaneResource<T>(int no, int repartitions) implements Resource<T> {
 
         @Override
         public String name() {
@@ -44,9 +44,13 @@ public sealed interface Resource<T> {
         }
     }
 
-    /** One partition of a child, under one attachment, declaration and incarnation. */
+    /** One partition of a child, under one attachment, declaration and incarnation, while it reads one partition set. */
     record PartitionResource<T>(
-            ChildSpec<T> spec, Layout.Attachment attachment, StreamPartition partition, int incarnation)
+            ChildSpec<T> spec,
+            Layout.Attachment attachment,
+            StreamPartition partition,
+            int incarnation,
+            Layout.PartitionSet reading)
             implements Resource<T> {
 
         private static final String PREFIX = "child/";
@@ -54,6 +58,16 @@ public sealed interface Resource<T> {
         @Override
         public String name() {
             return name(attachment.child(), partition.partition());
+        }
+
+        /** Returns whether the partition is beyond the child's barrier. */
+        public boolean isWaiting() {
+            return partition.partition() >= reading.end();
+        }
+
+        /** Returns whether the child has passed the partition, to which nothing is published any more. */
+        public boolean isPassed() {
+            return partition.partition() < reading.first();
         }
 
         /** Returns the lease name of a child's partition. */

@@ -43,6 +43,7 @@ final class ChildRuntimeCache<T> {
         boolean matches(Resource.PartitionResource<T> other) {
             return child.spec() == other.spec()
                     && child.attachment().equals(other.attachment())
+                    && child.reading().equals(other.reading())
                     && child.incarnation() == other.incarnation();
         }
     }
@@ -86,7 +87,7 @@ final class ChildRuntimeCache<T> {
     private ChildRuntime<T> create(Resource.PartitionResource<T> child) {
         ChildSpec<T> spec = child.spec();
         QueueDeliveryFactory deliveryFactory =
-                spec.kind() == ChildSpec.Kind.QUEUE ? deliveryFactory(child.attachment()) : null;
+                spec.kind() == ChildSpec.Kind.QUEUE ? deliveryFactory(child.attachment(), child.reading().size()) : null;
         ChildSpec<T> generationSpec =
                 LazyGenerationProjection.of(spec, child.attachment().generation());
         Supplier<ChildFilter> pathFilter =
@@ -115,8 +116,7 @@ final class ChildRuntimeCache<T> {
                         () -> appended.accept(WakeSource.LOCAL));
     }
 
-    private QueueDeliveryFactory deliveryFactory(Layout.Attachment queue) {
-        int partitions = layout.get().stream(queue.stream()).orElseThrow().partitions();
+    private QueueDeliveryFactory deliveryFactory(Layout.Attachment queue, int partitions) {
         IndexedInstanceCache instanceCache = new IndexedInstanceCache(
                 queue.child(), store.queues(), engineConfig.instanceFilters(), engineConfig.codec());
         return new QueueDeliveryFactory(

@@ -4,6 +4,7 @@ package dev.fanout.internal.engine;
 import dev.fanout.Append;
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.StreamSpec;
 import dev.fanout.internal.append.AppendRoutingTable;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.SanitizingLogger;
@@ -57,6 +58,18 @@ final class LayoutCache<T> {
         routesAt = platform.nanoTime();
         refreshedAt = routesAt;
         cached = new CachedLayout(layout, routesAt);
+        engineConfig.streams().forEach(spec -> logIfRepartitioned(spec, layout));
+    }
+
+    private static void logIfRepartitioned(StreamSpec spec, Layout layout) {
+        int stored = layout.stream(spec.name()).orElseThrow().currentSet().size();
+        if (stored != spec.partitions()) {
+            LOG.info(
+                    "stream={} was repartitioned to partitions={}, which overrides the declared {}",
+                    spec.name(),
+                    stored,
+                    spec.partitions());
+        }
     }
 
     boolean isOpen() {

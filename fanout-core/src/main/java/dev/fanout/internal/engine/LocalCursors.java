@@ -2,6 +2,7 @@
 package dev.fanout.internal.engine;
 
 import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.cursor.BarrierWorker;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.cursor.CursorWorker;
@@ -41,6 +42,11 @@ final class LocalCursors<T> {
     }
 
     WorkerRunner begin(Lease lease, Resource.PartitionResource<T> child) {
+        if (child.isWaiting()) {
+            // MUST NOT create a cursor: it would cache gates that the earlier partitions are still raising.
+            return node.runner(new BarrierWorker(
+                    child, node.store().repartitioning(), context.settings().reconcileInterval()));
+        }
         ChildRuntime<T> childRuntime = childRuntimeCache.of(child);
         RunnerReference runnerReference = new RunnerReference();
         CursorWorker<T> worker = new CursorWorker<>(
@@ -61,7 +67,9 @@ final class LocalCursors<T> {
             // The cache may hold records that a crash has undone. New reads MUST NOT be joined to those.
             worker.invalidate();
         }
-        logCache().add(worker);
+        if (!child.isPassed()) {
+            logCache().add(worker);
+        }
         return workerRunner;
     }
 

@@ -272,7 +272,7 @@ public final class LagMonitor implements Worker {
                 counts.gated(),
                 counts.skipped(),
                 counts.filtered(),
-                counts.parked() + place.ofHistory().parked(),
+                pipeline.parked(place) + place.ofHistory().parked(),
                 counts.discarded(),
                 counts.lost(),
                 place.needsRebuild(),
@@ -284,6 +284,10 @@ public final class LagMonitor implements Worker {
 
     private Lag lag(Place place, Pipeline pipeline, long now) {
         Duration age = age(place, now);
+        if (pipeline.waitsAtBarrier(place)) {
+            // Only the earlier partitions show whether the child is stuck. The trend starts when they are finished.
+            trends.remove(Resource.PartitionResource.name(place.child(), place.partition()));
+        }
         State state = lagTrendClassifier(Resource.PartitionResource.name(place.child(), place.partition()))
                 .classify(now, Pipeline.level(place), age, pipeline.isUpstreamDraining(place));
         return new Lag(place.due() + place.ofHistory().unfilled(), age, state);

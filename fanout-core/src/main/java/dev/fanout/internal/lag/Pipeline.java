@@ -74,6 +74,38 @@ final class Pipeline {
         return new Level(lane.waiting(), arrived * (1 + copies) - published, published);
     }
 
+    /**
+     * Returns a partition's parked count. An event that was parked before a repartition stays in its old partition's
+     * count, and its requeue lowers the new partition's, so negative counts are offset against the lowest partitions.
+     */
+    long parked(Place place) {
+        long own = place.cursor().counts().parked();
+        if (own <= 0) {
+            return 0;
+        }
+        long offset = 0;
+        for (Place other : placesByChild.getOrDefault(place.child(), List.of())) {
+            long count = other.cursor().counts().parked();
+            offset += count < 0 || other.partition() < place.partition() ? count : 0;
+        }
+        return Math.max(0, own + Math.min(0, offset));
+    }
+
+    /** Returns whether a partition waits at a barrier for earlier partitions that still have due records. */
+    boolean waitsAtBarrier(Place place) {
+        if (layout.barriers().isEmpty()) {
+            return false;
+        }
+        return layout.attachment(place.child())
+                .filter(child -> layout.barriers().containsKey(child.no()))
+                .filter(child -> {
+                    int barrier = layout.reading(child).end();
+                    return place.partition() >= barrier
+                            && places(child).stream().anyMatch(old -> old.partition() < barrier && old.due() > 0);
+                })
+                .isPresent();
+    }
+
     /** Returns whether a backlog is draining anywhere on the way to a child. */
     boolean isUpstreamDraining(Place place) {
         return fedByDraining.computeIfAbsent(

@@ -249,6 +249,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Partition sets and barriers. */
+    @Nested
+    class Repartitions extends RepartitionContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Log retention. */
     @Nested
     class Retaining extends RetentionContract<T> {

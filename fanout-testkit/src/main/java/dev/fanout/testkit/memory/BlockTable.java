@@ -10,6 +10,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongToIntFunction;
 import java.util.stream.Stream;
 
 /** Stores the entities blocked for queue instances, with their undecided events. */
@@ -58,6 +59,14 @@ final class BlockTable {
         find(instance, undecided.event().entityNo())
                 .filter(blockRow -> !blockRow.events().containsKey(version))
                 .ifPresent(blockRow -> undoLog.put(blockRow.events(), version, undecided));
+    }
+
+    /** Moves the entities blocked for an instance to other partitions. */
+    void move(long instance, LongToIntFunction partitionOf) {
+        for (BlockRow row : rows(instance).toList()) {
+            put(row.block(), partitionOf.applyAsInt(row.block().entityNo()), row.triedAt());
+            new TreeMap<>(row.events()).forEach((version, event) -> undoLog.put(row.events(), version, event.moved()));
+        }
     }
 
     void remove(Decided decided) {

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /** Stores streams and children. A declaration that conflicts with stored settings is rejected as a whole. */
 final class LayoutTable {
@@ -34,6 +35,8 @@ final class LayoutTable {
     private final Map<String, Stored> children = new TreeMap<>();
     private final Map<String, String> filters = new TreeMap<>();
     private final Map<Integer, Boolean> missed = new TreeMap<>();
+    /** The sealed partition set that an attachment reads, by attachment number. */
+    private final Map<Integer, Integer> barriers = new TreeMap<>();
     /** The timeline in which each incarnation began. */
     private final NavigableMap<Integer, Integer> timelines = new TreeMap<>(Map.of(0, 1));
 
@@ -63,7 +66,39 @@ final class LayoutTable {
                         .filter(child -> child.state() != State.DETACHED)
                         .map(Stored::attachment)
                         .sorted((a, b) -> Integer.compare(a.no(), b.no()))
-                        .toList());
+                        .toList(),
+                List.of(),
+                barriers.entrySet().stream()
+                        .filter(barrier -> !hasEnded(barrier.getKey()))
+                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+    }
+
+    /** Seals a stream's current partition set and adds another. */
+    void addSet(Stream stream, int size) {
+        List<Integer> sizes = new ArrayList<>(stream.setSizes());
+        sizes.add(size);
+        undoLog.put(streams, stream.name(), withSets(stream, sizes));
+    }
+
+    private static Stream withSets(Stream stream, List<Integer> sizes) {
+        return new Stream(
+                stream.no(),
+                stream.name(),
+                stream.entityTypes(),
+                sizes.stream().mapToInt(Integer::intValue).sum(),
+                stream.lane(),
+                stream.partitioner(),
+                stream.retention(),
+                sizes);
+    }
+
+    /** Stores which partition set an attachment reads. */
+    void setReading(Attachment attachment, int set) {
+        if (set == stream(attachment.stream()).orElseThrow().currentSet().index()) {
+            undoLog.remove(barriers, attachment.no());
+        } else {
+            undoLog.put(barriers, attachment.no(), set);
+        }
     }
 
     /** Returns whether a stream is partitioned by tenant and therefore assigns tenant sequence numbers. */
@@ -117,13 +152,11 @@ final class LayoutTable {
         int no = known == null ? Math.toIntExact(streamNumbers.next()) : known.no();
         Stream stream = new Stream(
                 no, spec.name(), spec.entityTypes(), spec.partitions(), spec.lane(), spec.partitioner(), retention);
-        undoLog.put(streams, spec.name(), stream);
+        undoLog.put(streams, spec.name(), known == null ? stream : withSets(stream, known.setSizes()));
     }
 
     private static void check(Stream stored, StreamSpec declared) {
-        if (stored.partitions() != declared.partitions()) {
-            throw mismatch(stored, "partitions", stored.partitions(), declared.partitions());
-        }
+        stored.checkPartitions(declared.partitions());
         if (stored.partitioner() != declared.partitioner()) {
             throw mismatch(stored, "partitioner", stored.partitioner(), declared.partitioner());
         }

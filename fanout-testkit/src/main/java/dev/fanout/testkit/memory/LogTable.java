@@ -2,8 +2,10 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.Codec;
+import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.History.Ahead;
 import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,6 +43,13 @@ final class LogTable {
             LogRecord record = new LogRecord(
                     position, committedAt, event.entityNo(), event.size(), event.event(codec, tenantSequence));
             return replayed ? record.asReplayed() : record;
+        }
+
+        /** Returns this parked or undecided event as it is stored after moving to another partition. */
+        LogRow moved() {
+            return position >= Aside.OF_HISTORY
+                    ? this
+                    : new LogRow(event.version() - Repartitioning.MOVED, committedAt, event, tenantSequence, replayed);
         }
 
         LogRow asNew() {

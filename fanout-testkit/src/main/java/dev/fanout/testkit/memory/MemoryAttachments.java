@@ -74,6 +74,11 @@ final class MemoryAttachments implements Attachments {
             long start = fromBeginning ? database.log.first(at) : database.log.head(at);
             database.cursors.attach(attachment, at.partition(), start);
         }
+        Layout.Stream stream = database.layout.stream(attachment.stream()).orElseThrow();
+        if (stream.isRepartitioned()) {
+            MemoryRepartitioning.enter(
+                    database, attachment, fromBeginning ? 0 : stream.currentSet().index());
+        }
     }
 
     private List<StreamPartition> partitions(int stream) {

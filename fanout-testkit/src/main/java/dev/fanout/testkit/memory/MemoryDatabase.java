@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -163,18 +164,29 @@ public final class MemoryDatabase {
                 .toList();
     }
 
-    /** Returns the lowest {@code seq} in the outbox or any log. */
+    /** Returns the lowest {@code seq} in the outbox or any log, except for the records that {@link #sealed} returns. */
     private long oldestInTransit() {
-        return Stream.concat(outbox.events(), log.events())
+        List<EventRow> kept = sealed().toList();
+        return Stream.concat(outbox.events(), log.events().filter(event -> !kept.contains(event)))
                 .mapToLong(EventRow::seq)
                 .min()
                 .orElse(Long.MAX_VALUE);
+    }
+
+    /** Returns the last event of each sealed partition, which retention keeps for good. */
+    private Stream<EventRow> sealed() {
+        return layout.layout().streams().stream()
+                .flatMap(stream -> IntStream.range(0, stream.currentSet().first())
+                        .mapToObj(partition -> new StreamPartition(stream.no(), partition)))
+                .flatMap(at -> log.from(at, log.head(at) - 1).stream())
+                .map(LogTable.LogRow::event);
     }
 
     /** Returns each entity's lowest version that is parked, queued for an instance or retained for its tenant. */
     private Map<Long, Long> waiting() {
         Map<Long, Long> lowest =
                 EventRow.lowest(Stream.concat(log.ofTenants(), Stream.concat(parked.events(), queues.blocks.events())));
+        sealed().forEach(event -> lowest.merge(event.entityNo(), event.version(), Math::min));
         claims.unsettled().forEach(item -> lowest.merge(item.entityNo(), item.version(), Math::min));
         return lowest;
     }

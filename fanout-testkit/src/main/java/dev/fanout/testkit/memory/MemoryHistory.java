@@ -51,6 +51,7 @@ final class MemoryHistory implements History {
                 checkSame(order, running.get());
                 return false;
             }
+            rebuildCursors.checkSealedPartitions(child);
             Upstream.checkRebuildable(child, database.layout.children());
             Attachment backfilled = order.form() != Form.IN_PLACE
                     ? database.layout.addGeneration(child, 1 + maxGeneration(child), order.epoch())

@@ -57,7 +57,7 @@ final class MemoryLeases implements Leases {
 
     private Layout layout() {
         Layout known = database.layout.layout();
-        return new Layout(known.streams(), known.attachments(), database.rebuilds.running());
+        return new Layout(known.streams(), known.attachments(), database.rebuilds.running(), known.barriers());
     }
 
     @Override

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Frontier;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Outbox;
@@ -73,11 +75,12 @@ final class MemoryOutbox implements Outbox {
         List<Placed> placed = new ArrayList<>();
         long bytes = request.withEvents() ? request.bytes() : -1;
         for (OutboxTable.OutboxRow outboxRow : rows.subList(0, Math.min(request.limit(), rows.size()))) {
-            LogRecord record = publish(outboxRow);
+            StreamPartition to = destination(outboxRow);
+            LogRecord record = publish(outboxRow, to);
             bytes = bytes < record.size() ? -1 : bytes - record.size();
             placed.add(new Placed(
                     outboxRow.id(),
-                    outboxRow.to(),
+                    to,
                     record.position(),
                     bytes < 0 ? Optional.empty() : Optional.of(record)));
         }
@@ -90,11 +93,20 @@ final class MemoryOutbox implements Outbox {
                 : database.outbox.rows(request.lane(), request.frontier());
     }
 
-    private LogRecord publish(OutboxTable.OutboxRow outboxRow) {
+    /** Routes again in a repartitioned stream, because the appender may have used an outdated layout. */
+    private StreamPartition destination(OutboxTable.OutboxRow outboxRow) {
+        return database.layout.stream(outboxRow.to().stream())
+                .filter(Layout.Stream::isRepartitioned)
+                .map(stream -> new StreamPartition(
+                        stream.no(), PartitionFunction.partition(outboxRow.event().entity(), stream)))
+                .orElse(outboxRow.to());
+    }
+
+    private LogRecord publish(OutboxTable.OutboxRow outboxRow, StreamPartition to) {
         database.outbox.remove(outboxRow);
         boolean numbered = database.layout.isByTenant(outboxRow.to().stream());
         return database.log
-                .add(outboxRow.to(), outboxRow.event(), database.clock.instant(), numbered)
+                .add(to, outboxRow.event(), database.clock.instant(), numbered)
                 .record(storeConfig.codec());
     }
 

@@ -12,7 +12,9 @@ import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Queues;
+import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.StreamPartition;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
@@ -61,6 +63,7 @@ final class MemoryQueues implements Queues {
                 .map(at -> database.log.from(at, 0).iterator().next().committedAt())
                 .max(Comparator.naturalOrder())
                 .ifPresent(oldest -> instances.forEach(one -> RecordsRemovedException.check(one.spec(), oldest)));
+        int first = database.layout.layout().reading(attachment).first();
         int added = 0;
         for (Registration one : instances) {
             boolean isNew = database.queues
@@ -69,13 +72,25 @@ final class MemoryQueues implements Queues {
             QueueTable.InstanceRow row = database.queues.put(attachment.child(), one);
             if (isNew) {
                 added++;
-                partitions.forEach(at -> start(attachment, at, row));
+                checkStart(one.spec(), attachment, partitions.subList(0, first));
+                partitions.subList(first, partitions.size()).forEach(at -> start(attachment, at, row));
             }
             if (database.queues.behind(row.no()).findAny().isPresent()) {
                 database.wakes.requested();
             }
         }
         return added;
+    }
+
+    private void checkStart(InstanceSpec spec, Attachment attachment, List<StreamPartition> passed) {
+        Duration retention =
+                database.layout.stream(attachment.stream()).orElseThrow().retention();
+        passed.stream()
+                .flatMap(at -> database.log.at(at.stream(), at.partition(), database.log.head(at) - 1).stream())
+                .map(LogTable.LogRow::committedAt)
+                .max(Comparator.naturalOrder())
+                .ifPresent(last -> Repartitioning.checkStart(
+                        spec, last, Duration.between(last, database.clock.instant()).compareTo(retention) < 0));
     }
 
     private List<StreamPartition> partitions(Attachment attachment) {

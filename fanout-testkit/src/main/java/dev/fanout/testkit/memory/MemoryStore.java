@@ -18,6 +18,7 @@ import dev.fanout.spi.Outbox;
 import dev.fanout.spi.Parked;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Queues;
+import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Tenants;
@@ -52,6 +53,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     private final MemoryDistances distances;
     private final MemoryHistory history;
     private final MemoryLeases leases;
+    private final MemoryRepartitioning repartitioning;
     private final AtomicBoolean taken = new AtomicBoolean();
 
     private MemoryStore(MemoryDatabase database, Platform platform, boolean ownsPlatform) {
@@ -72,6 +74,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.distances = new MemoryDistances(database, nodeConnection);
         this.history = new MemoryHistory(database, nodeConnection, storeConfig);
         this.attachments = new MemoryAttachments(database, nodeConnection, history);
+        this.repartitioning = new MemoryRepartitioning(database, nodeConnection);
         this.leases = new MemoryLeases(database, nodeConnection, wakes);
     }
 
@@ -233,6 +236,11 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     @Override
     public History history() {
         return history;
+    }
+
+    @Override
+    public Repartitioning repartitioning() {
+        return repartitioning;
     }
 
     @Override

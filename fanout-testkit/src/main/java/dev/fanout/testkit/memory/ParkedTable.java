@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.function.LongFunction;
+import java.util.function.LongToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,10 @@ final class ParkedTable {
                     parkedKey, partition, other, attempts + other.attempts(), parkedAt, now, pending, later);
         }
 
+        ParkedRow in(int other) {
+            return new ParkedRow(parkedKey, other, cause, attempts, parkedAt, lastTriedAt, pending, requestCount);
+        }
+
         ParkedRow asked(PendingRequest what) {
             return new ParkedRow(parkedKey, partition, cause, attempts, parkedAt, lastTriedAt, pending + 1, what);
         }
@@ -75,6 +80,15 @@ final class ParkedTable {
                 .mapToLong(ParkedKey::entity)
                 .max()
                 .orElse(0);
+    }
+
+    /** Moves an attachment's parked entities to other partitions. */
+    void move(Layout.Attachment attachment, LongToIntFunction partitionOf) {
+        for (ParkedRow row : rows(attachment).toList()) {
+            undoLog.put(entities, row.parkedKey(), row.in(partitionOf.applyAsInt(row.parkedKey().entity())));
+            NavigableMap<Long, LogTable.LogRow> waiting = events(row.parkedKey());
+            new TreeMap<>(waiting).forEach((version, event) -> undoLog.put(waiting, version, event.moved()));
+        }
     }
 
     /** Deletes the rows of ended attachments. */

@@ -156,6 +156,11 @@ final class QueueTable {
         undoLog.put(behind, new CatchUpKey(attachment, partition, entry.instance()), entry);
     }
 
+    /** Deletes the positions of all instances in a partition. */
+    void rejoinAll(int attachment, int partition) {
+        undoLog.removeIf(behind, key -> key.attachment() == attachment && key.partition() == partition);
+    }
+
     List<Behind> behind(int attachment, int partition) {
         return behind.entrySet().stream()
                 .filter(entry -> entry.getKey().attachment() == attachment

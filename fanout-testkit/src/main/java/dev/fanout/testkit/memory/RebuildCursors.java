@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.StartRefusedException;
 import dev.fanout.spi.Cursors.Cursor;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.StreamPartition;
 import java.util.List;
@@ -20,6 +22,19 @@ record RebuildCursors(MemoryDatabase database) {
                 ? current
                 : Math.min(
                         current, database.log.due(at, database.clock.instant().minus(child.delay())));
+    }
+
+    /** Refuses a rebuild that would need a cursor in a sealed partition, because its attachment has no barrier. */
+    void checkSealedPartitions(Attachment child) {
+        Layout layout = database.layout.layout();
+        layout.checkMayRebuild(child);
+        for (int partition = 0; partition < layout.reading(child).first(); partition++) {
+            StreamPartition at = new StreamPartition(child.stream(), partition);
+            if (startPosition(child, at) < database.log.head(at)) {
+                throw new StartRefusedException("child '" + child.child() + "' cannot be rebuilt yet: records from"
+                        + " before its stream was repartitioned are not due; try again after its delay");
+            }
+        }
     }
 
     /** Returns whether the new generation's cursor is behind the child's. */

@@ -3,9 +3,11 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.Repartitioning;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -47,13 +49,14 @@ final class AttachmentModel {
     static final class PartitionModel {
         final PartitionLog log;
 
-        /**
-         * The same partition of the root stream, where the events that a rebuild reads from the history were published.
-         */
+        /** A log of the root stream, where the events that a rebuild reads from the history were published. */
         final PartitionLog history;
 
         final long startPosition;
         Cursor cursor;
+
+        /** The parked events that have moved to later partitions, less those that came from earlier ones. */
+        long parkedElsewhere;
 
         /**
          * Whether the owner may still cache checkpoints that a crash undid. It cannot checkpoint until it detects this.
@@ -67,16 +70,9 @@ final class AttachmentModel {
             this.cursor = cursor;
         }
 
-        /** Returns the log that contains a record. */
-        PartitionLog logOf(Entry entry) {
-            return entry.position() < log.head() && log.get(entry.position()).equals(entry) ? log : history;
-        }
-
         /** Returns the record of an event parked at a position. */
         Entry parked(@Nullable EntityRef entity, long version, long position) {
-            return position < log.head()
-                    ? log.get(position)
-                    : history.entriesOf(Objects.requireNonNull(entity)).stream()
+            return position >= 0 && position < log.head() ? log.get(position) : (position < 0 ? log : history).entriesOf(Objects.requireNonNull(entity)).stream()
                             .filter(entry -> entry.version() == version)
                             .findFirst()
                             .orElseThrow();
@@ -125,6 +121,30 @@ final class AttachmentModel {
 
     PartitionModel partition(int partition) {
         return Objects.requireNonNull(partitions.get(partition));
+    }
+
+    /** Returns the partition that holds a record; null if the record is in another stream or a later partition. */
+    @Nullable
+    PartitionModel partitionOf(Entry entry) {
+        return entry.log().stream() == attachment.stream() ? partitions.get(entry.log().partition()) : null;
+    }
+
+    /** Returns whether a cursor has passed a record. */
+    boolean hasPassed(Entry entry) {
+        PartitionModel partitionModel = partitionOf(entry);
+        return partitionModel != null && entry.position() < partitionModel.cursor.position();
+    }
+
+    /** Moves the parked events of an entity to another partition. */
+    void move(EntityModel entityModel, int partition) {
+        long counted = entityModel.parked.values().stream()
+                .filter(position -> position < Aside.OF_HISTORY)
+                .count();
+        partition(entityModel.partition).parkedElsewhere += counted;
+        partition(partition).parkedElsewhere -= counted;
+        entityModel.partition = partition;
+        entityModel.parked.replaceAll(
+                (version, position) -> position < Aside.OF_HISTORY ? version - Repartitioning.MOVED : position);
     }
 
     Map<Integer, PartitionModel> partitions() {
@@ -217,13 +237,13 @@ final class AttachmentModel {
     }
 
     /** Returns whether a record needs no further delivery. A parked record is not settled. */
-    boolean isSettled(PartitionLog log, Entry entry) {
+    boolean isSettled(Entry entry) {
         EntityModel entityModel = entityModel(entry.entityNo());
         return !child.accepts(entry.type())
                 || entityModel.acknowledged.containsKey(entry.version())
                 || entityModel.discarded.contains(entry.version())
                 || (child.latestOnly() && entityModel.gate >= entry.version())
-                || (entityModel.gate >= entry.version() && log.isRepeat(entry));
+                || (entityModel.gate >= entry.version() && entry.log().isRepeat(entry));
     }
 
     void setPredecessor(@Nullable AttachmentModel other) {
@@ -265,9 +285,9 @@ final class AttachmentModel {
         return step.to().counts().minus(step.from().counts());
     }
 
-    /** Counts a partition's parked events that are behind the cursor. */
+    /** Counts a partition's parked events that are behind the cursor. Moved events count where they were parked. */
     long parkedBefore(int partition, long position) {
-        long count = 0;
+        long count = partition(partition).parkedElsewhere;
         for (EntityModel entityModel : entities.values()) {
             if (entityModel.partition == partition && !entityModel.parked.isEmpty()) {
                 count += entityModel.parked.values().stream()

@@ -89,7 +89,7 @@ final class CheckpointChecker {
         NavigableMap<Long, Long> unparked = entityModel.parked.headMap(freed.version(), true);
         for (Map.Entry<Long, Long> parked : unparked.entrySet()) {
             Entry entry = partitionModel.parked(entityModel.entity, parked.getKey(), parked.getValue());
-            if (attached.isSettled(partitionModel.logOf(entry), entry)) {
+            if (attached.isSettled(entry)) {
                 continue;
             }
             if (parked.getKey() > entityModel.discardUpTo) {
@@ -111,7 +111,7 @@ final class CheckpointChecker {
         long missing = 0;
         for (long at = checkpoint.from().position(); at < checkpoint.to().position(); at++) {
             Entry entry = partitionModel.log.get(at);
-            if (attached.isSettled(partitionModel.log, entry) || attached.isParked(entry)) {
+            if (attached.isSettled(entry) || attached.isParked(entry)) {
                 continue;
             }
             if (partitionModel.log.isRemoved(at)) {

@@ -6,6 +6,7 @@ import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Checks the invariants of projection calls. Ignores calls for ended attachments. A stale owner may still be in the
@@ -29,7 +30,8 @@ final class DeliveryChecker {
             return;
         }
         PartitionModel partitionModel = target.partition(partitionOf(lease));
-        if (entry.position() < partitionModel.startPosition && !target.isBackfilled()) {
+        PartitionModel source = Objects.requireNonNullElse(target.partitionOf(entry), partitionModel);
+        if (entry.position() < source.startPosition && !target.isBackfilled()) {
             violations.violated(
                     Invariant.EPOCH, target + " received " + entry + ", which was published before it was attached");
         }
@@ -37,18 +39,18 @@ final class DeliveryChecker {
             violations.violated(Invariant.FILTER, target + " received " + entry + " of type " + entry.type());
         }
         // a record deleted from the log comes from the history, which has no publication time
-        boolean isLost = partitionModel.logOf(entry).isRemoved(entry.position());
+        boolean isLost = entry.isRemoved();
         if (!isLost && entry.at().plus(target.child.delay()).isAfter(clock.latest())) {
             violations.violated(Invariant.DELAY, target + " received " + entry + ", which is not due yet");
         }
         if (!target.repeatsSideEffects()
                 && (target.receivedBeforeRebuild(entry) || !target.mayHaveReceivedBeforeRebuild(entry))) {
-            checkReplayFlag(target, partitionModel, entry, replayed);
+            checkReplayFlag(target, source, entry, replayed);
         }
         if (leaseModel.holds(lease)) {
             checkRedelivery(target, lease, entry);
             if (!target.child.isTransactional() && !partitionModel.mayBeStale) {
-                checkOrder(target, partitionModel.logOf(entry), entry);
+                checkOrder(target, partitionModel, entry);
             }
         }
     }
@@ -76,7 +78,7 @@ final class DeliveryChecker {
      * Checks version order. Transactional deliveries are checked at commit, because until then they do not see other
      * transactions' later commits.
      */
-    void checkOrder(AttachmentModel target, PartitionLog log, Entry entry) {
+    void checkOrder(AttachmentModel target, PartitionModel delivering, Entry entry) {
         EntityModel entityModel = target.entityModel(entry.entityNo());
         if (entry.version() <= entityModel.gate) {
             violations.violated(
@@ -84,27 +86,30 @@ final class DeliveryChecker {
                     target + " received " + entry + " although v" + entityModel.gate + " was applied");
         }
         // earlier events come from the history
-        long startPosition =
-                target.isBackfilled() && !target.isCancelled() ? 0 : target.partition(log.partition()).startPosition;
-        List<Entry> entries = log.entriesOf(entry.entity());
-        for (int i = entry.indexInEntity() - 1; i >= 0 && entries.get(i).position() >= startPosition; i--) {
+        boolean hasHistory = target.isBackfilled() && !target.isCancelled();
+        List<Entry> entries = entry.log().entriesOf(entry.entity());
+        for (int i = entry.indexInEntity() - 1; i >= 0; i--) {
             Entry before = entries.get(i);
+            PartitionModel source = Objects.requireNonNullElse(target.partitionOf(before), delivering);
+            if (!hasHistory && before.position() < source.startPosition) {
+                continue;
+            }
             if (entityModel.acknowledged.containsKey(before.version())) {
                 return;
             }
-            requireSettled(target, log, before, entry);
+            requireSettled(target, source, before, entry);
         }
     }
 
-    private void requireSettled(AttachmentModel target, PartitionLog log, Entry before, Entry entry) {
-        if (target.isSettled(log, before)) {
+    private void requireSettled(AttachmentModel target, PartitionModel source, Entry before, Entry entry) {
+        if (target.isSettled(before)) {
             return;
         }
         if (target.isParked(before)) {
             violations.violated(
                     Invariant.VERSIONS_GROW, target + " received " + entry + " although " + before + " is parked");
         } else if (!target.child.latestOnly()) {
-            requireDeleted(target, log, before, entry);
+            requireDeleted(target, source, before, entry);
         }
     }
 
@@ -112,13 +117,14 @@ final class DeliveryChecker {
      * Checks that a skipped record was deleted and that the cursor, which counts the loss, is what skips it. If a later
      * event were delivered ahead of it, a new owner that still caches the record would treat it as a duplicate.
      */
-    private void requireDeleted(AttachmentModel target, PartitionLog log, Entry deleted, Entry entry) {
+    private void requireDeleted(AttachmentModel target, PartitionModel source, Entry deleted, Entry entry) {
+        PartitionLog log = deleted.log();
         if (!log.isRemoved(deleted.position())) {
             violations.violated(Invariant.VERSIONS_GROW, target + " received " + entry + " before " + deleted);
         }
-        for (long at = target.partition(log.partition()).cursor.position(); at < deleted.position(); at++) {
+        for (long at = source.cursor.position(); at < deleted.position(); at++) {
             Entry ahead = log.get(at);
-            if (!log.isRemoved(at) && !target.isSettled(log, ahead) && !target.isParked(ahead)) {
+            if (!log.isRemoved(at) && !target.isSettled(ahead) && !target.isParked(ahead)) {
                 violations.violated(
                         Invariant.LOSS_COUNTED,
                         target + " received " + entry + " past " + deleted

@@ -4,6 +4,7 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.InstanceSpec;
+import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
@@ -16,17 +17,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The model of published data: streams, their logs, and the partition of each entity. */
+/** The model of published data: streams and their logs. */
 final class LogModel {
 
     private final ViolationReporter violations;
     private final Map<String, Layout.Stream> streams = new TreeMap<>();
     private final Map<StreamPartition, PartitionLog> logs = new HashMap<>();
-    private final Map<EntityInStream, PartitionLog> entityLogs = new HashMap<>();
+    private final Map<Integer, PartitionLog.StreamIndex> indexes = new HashMap<>();
     private final Map<Long, EntityRef> entities = new HashMap<>();
-
-    /** The key for finding an entity's partition in a stream. */
-    private record EntityInStream(int stream, EntityRef entity) {}
 
     LogModel(ViolationReporter violations) {
         this.violations = violations;
@@ -36,9 +34,20 @@ final class LogModel {
         streams.put(stream.name(), stream);
     }
 
-    void home(int stream, Entry entry, PartitionLog log) {
+    /** Records a published entry, and checks that it is in its entity's partition of the stream's current set. */
+    void published(Entry entry) {
         entities.put(entry.entityNo(), entry.entity());
-        entityLogs.put(new EntityInStream(stream, entry.entity()), log);
+        int expected = PartitionFunction.partition(entry.entity(), stream(entry.log().stream()));
+        if (entry.log().partition() != expected) {
+            violations.violated(Invariant.ENTITY_ORDER, entry + " belongs in partition " + expected);
+        }
+    }
+
+    Layout.Stream stream(int no) {
+        return streams.values().stream()
+                .filter(known -> known.no() == no)
+                .findFirst()
+                .orElseThrow();
     }
 
     /** Returns the numbers assigned to an entity. */
@@ -46,12 +55,6 @@ final class LogModel {
         return entities.entrySet().stream()
                 .filter(name -> name.getValue().equals(entity))
                 .map(Map.Entry::getKey);
-    }
-
-    /** Returns an entity's partition in a stream, or 0 if it has no published events there. */
-    int partition(String stream, EntityRef entity) {
-        PartitionLog entityLog = entityLogs.get(new EntityInStream(streamNo(stream), entity));
-        return entityLog == null ? 0 : entityLog.partition();
     }
 
     int streamNo(String stream) {
@@ -67,18 +70,10 @@ final class LogModel {
                 .orElse(0);
     }
 
-    /** Returns the partition in which a child receives an event, or 0 if the event was never published. */
-    int partition(Child child, Event event) {
-        PartitionLog entityLog = entityLogs.get(new EntityInStream(streamNo(child.stream()), event.entity()));
-        PartitionLog root = entityLogs.get(new EntityInStream(streamNo(child.root()), event.entity()));
-        return entityLog != null ? entityLog.partition() : root == null ? 0 : root.partition();
-    }
-
     /** Returns an event's record. If the event was published more than once, prefers the record not yet passed. */
     @Nullable
     Entry entry(AttachmentModel target, Event event) {
-        PartitionLog log = home(target, event);
-        Entry published = log == null ? null : entry(target, event, log);
+        Entry published = fromLog(target, event);
         return published == null && target.isBackfilled() ? fromHistory(target, event) : published;
     }
 
@@ -88,32 +83,33 @@ final class LogModel {
      */
     @Nullable
     private Entry fromHistory(AttachmentModel target, Event event) {
-        PartitionLog root = entityLogs.get(new EntityInStream(streamNo(target.child.root()), event.entity()));
-        return root == null
-                ? null
-                : root.entriesOf(event.entity()).stream()
+        return entriesOf(target.child.root(), event.entity()).stream()
                         .filter(entry -> entry.id().equals(event.id()))
                         .findFirst()
                         .orElse(null);
     }
 
     @Nullable
-    private static Entry entry(AttachmentModel target, Event event, PartitionLog log) {
-        long position = target.partition(log.partition()).cursor.position();
+    private Entry fromLog(AttachmentModel target, Event event) {
         Entry found = null;
-        List<Entry> entries = log.occurrencesOf(event.id());
+        List<Entry> entries = anyLog(target.attachment.stream()).occurrencesOf(event.id());
         for (int i = entries.size() - 1; i >= 0; i--) {
             Entry entry = entries.get(i);
-            if (entry.entity().equals(event.entity()) && (found == null || entry.position() >= position)) {
+            if (entry.entity().equals(event.entity()) && (found == null || !target.hasPassed(entry))) {
                 found = entry;
             }
         }
         return found;
     }
 
-    @Nullable
-    private PartitionLog home(AttachmentModel target, Event event) {
-        return entityLogs.get(new EntityInStream(target.attachment.stream(), event.entity()));
+    /** Returns an entity's records in a stream, oldest first. */
+    private List<Entry> entriesOf(String stream, EntityRef entity) {
+        return anyLog(streamNo(stream)).entriesOf(entity);
+    }
+
+    /** Returns a log through which the indexes of a stream can be read. */
+    PartitionLog anyLog(int stream) {
+        return log(new StreamPartition(stream, 0));
     }
 
     /** Counts the records in a queue's stream that match an instance. */
@@ -131,16 +127,11 @@ final class LogModel {
 
     /** Returns an entity's retained records in the root stream. */
     List<Entry> retainedEntries(Child child, EntityRef entity) {
-        PartitionLog entityLog = entityLogs.get(new EntityInStream(streamNo(child.root()), entity));
-        return entityLog == null
-                ? List.of()
-                : entityLog.entriesOf(entity).stream()
-                        .filter(entry -> !entityLog.isRemoved(entry.position()))
-                        .toList();
+        return entriesOf(child.root(), entity).stream().filter(entry -> !entry.isRemoved()).toList();
     }
 
     PartitionLog log(StreamPartition at) {
-        return logs.computeIfAbsent(at, partition -> new PartitionLog(partition, violations));
+        return logs.computeIfAbsent(at, partition -> new PartitionLog(partition, indexes.computeIfAbsent(at.stream(), no -> new PartitionLog.StreamIndex()), violations));
     }
 
     Collection<Layout.Stream> streams() {

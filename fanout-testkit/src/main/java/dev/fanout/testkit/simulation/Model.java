@@ -5,9 +5,11 @@ import dev.fanout.Appended;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Rebuild;
+import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.Attachments.State;
 import dev.fanout.spi.Attachments.Stored;
 import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Forward;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
@@ -28,6 +30,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -110,6 +113,9 @@ final class Model {
             known.setPredecessor(current(attachment.child()));
         }
         known.attachment = attachment;
+        for (int partition = known.partitions().size(); partition < logModel.partitionsOf(attachment.stream()); partition++) {
+            known.addPartition(partition, partitionModel(known, partition, Cursor.START));
+        }
         known.reactivate();
         if (known.isBackfilled() && isCancelled(known.child, store)) {
             known.cancel();
@@ -130,11 +136,8 @@ final class Model {
         AttachmentModel serving = current(attachment.declared());
         AttachmentModel created = new AttachmentModel(attachment, rebuilding);
         for (int partition = 0; partition < logModel.partitionsOf(attachment.stream()); partition++) {
-            PartitionLog log = logModel.log(new StreamPartition(attachment.stream(), partition));
-            PartitionLog history =
-                    logModel.log(new StreamPartition(logModel.streamNo(created.child.root()), partition));
-            created.addPartition(
-                    partition, new PartitionModel(log, history, store.cursors().cursor(attachment, partition)));
+            created.addPartition(partition, partitionModel(created, partition, store.cursors().cursor(attachment, partition)));
+            PartitionLog log = created.partition(partition).log;
             long startPosition = created.partition(partition).startPosition;
             long expected = created.isBackfilled() && serving != null
                     ? expectedRebuildPosition(serving, log)
@@ -167,6 +170,31 @@ final class Model {
                 : Math.min(current, log.firstAfter(clock.instant().minus(delay)));
     }
 
+    private PartitionModel partitionModel(AttachmentModel owner, int partition, Cursor cursor) {
+        return new PartitionModel(
+                logModel.log(new StreamPartition(owner.attachment.stream(), partition)),
+                logModel.anyLog(logModel.streamNo(owner.child.root())),
+                cursor);
+    }
+
+    /** Checks that an attachment had finished the partition set that it left, and moves its parked entities. */
+    void passed(Layout.Attachment attachment, int set) {
+        AttachmentModel owner = Objects.requireNonNull(attached.get(attachment.no()));
+        Layout.Stream stream = logModel.stream(attachment.stream());
+        for (int partition = 0; partition < stream.set(set).end(); partition++) {
+            PartitionModel partitionModel = owner.partition(partition);
+            if (partitionModel.cursor.position() != partitionModel.log.head()) {
+                violations.violated(Invariant.CURSOR, owner + " left partition " + partition + " unfinished");
+            }
+        }
+        owner.entities().forEach((no, entityModel) -> {
+            if (!entityModel.parked.isEmpty()) {
+                EntityRef entity = logModel.entity(no).orElseGet(() -> Objects.requireNonNull(entityModel.entity));
+                owner.move(entityModel, PartitionFunction.partition(entity, stream, stream.set(set + 1)));
+            }
+        });
+    }
+
     private void end(AttachmentModel attachmentModel) {
         attachmentModel.end();
         leaseModel.clearOwners(
@@ -185,7 +213,7 @@ final class Model {
         for (LogRecord record : stored.read(at, log.head(), Integer.MAX_VALUE, Long.MAX_VALUE, Duration.ZERO)
                 .records()) {
             Entry entry = log.add(record);
-            logModel.home(at.stream(), entry, log);
+            logModel.published(entry);
             pending.published(at.stream(), entry);
             trace.add(entry.id().getLeastSignificantBits());
         }
@@ -234,7 +262,7 @@ final class Model {
         if (applier.entityModel(entry.entityNo()).acknowledged.containsKey(entry.version())) {
             violations.violated(Invariant.EXACTLY_ONCE, applier + ": the effect of " + entry + " was committed twice");
         }
-        deliveries.checkOrder(applier, applier.partition(checkpoint.partition()).logOf(entry), entry);
+        deliveries.checkOrder(applier, applier.partition(checkpoint.partition()), entry);
         acknowledged(applier, checkpoint.lease(), entry);
         applier.addEffect(
                 new CommittedEffect(checkpoint.partition(), checkpoint.to().step(), entry, forwardedTo));
@@ -269,9 +297,19 @@ final class Model {
      */
     private void enqueued(AttachmentModel owner, Advance checkpoint) {
         PartitionModel partitionModel = owner.partition(checkpoint.partition());
+        checkpoint.gates().forEach((entity, gate) -> {
+            EntityModel entityModel = owner.entityModel(entity);
+            entityModel.parked.subMap(entityModel.gate, false, Math.max(gate, entityModel.gate), true).forEach((version, position) -> {
+                if (position < 0) {
+                    Entry moved = partitionModel.parked(entityModel.entity, version, position);
+                    recordEffect(owner, checkpoint, moved, OptionalInt.empty());
+                }
+            });
+        });
         // requeued events are behind the cursor
         long from = checkpoint.gates().keySet().stream()
                 .flatMap(entity -> owner.entityModel(entity).parked.values().stream())
+                .filter(position -> position >= 0)
                 .reduce(partitionModel.cursor.position(), Math::min);
         for (long at = from; at < partitionModel.log.head(); at++) {
             Entry entry = partitionModel.log.get(at);
@@ -295,9 +333,9 @@ final class Model {
         List<Forward> inOrder = checkpoint.forwarded().stream()
                 .sorted(Comparator.comparingLong(Forward::position))
                 .toList();
-        PartitionLog log = owner.partition(checkpoint.partition()).log;
+        PartitionModel partitionModel = owner.partition(checkpoint.partition());
         for (Forward forward : inOrder) {
-            Entry entry = log.get(forward.position());
+            Entry entry = partitionModel.parked(owner.entityModel(forward.entityNo()).entity, forward.version(), forward.position());
             recordEffect(owner, checkpoint, entry, OptionalInt.of(forward.route().stream()));
             pending.committed(forward.route().stream(), entry.entity(), entry.id(), entry.version());
         }

@@ -20,13 +20,20 @@ final class PartitionLog {
     private final StreamPartition at;
     private final ViolationReporter violations;
     private final List<Entry> entries = new ArrayList<>();
-    private final Map<EntityRef, List<Entry>> byEntity = new HashMap<>();
-    private final Map<UUID, List<Entry>> byId = new HashMap<>();
+    private final Map<EntityRef, List<Entry>> byEntity;
+    private final Map<UUID, List<Entry>> byId;
     private final BitSet removed = new BitSet();
     private long first;
 
-    /** A record. {@code nth} is its index among its entity's records in this partition. */
+    /** The indexes that a stream's partitions share, because a repartition spreads an entity's records over several. */
+    static final class StreamIndex {
+        private final Map<EntityRef, List<Entry>> byEntity = new HashMap<>();
+        private final Map<UUID, List<Entry>> byId = new HashMap<>();
+    }
+
+    /** A record. {@code indexInEntity} is its index among its entity's records in the stream. */
     record Entry(
+            PartitionLog log,
             long position,
             Instant at,
             long entityNo,
@@ -36,13 +43,19 @@ final class PartitionLog {
             long version,
             String type) {
 
+        boolean isRemoved() {
+            return log.isRemoved(position);
+        }
+
         @Override
         public String toString() {
-            return entity.id() + " v" + version + " at " + position;
+            return entity.id() + " v" + version + " at " + log.partition() + "/" + position;
         }
     }
 
-    PartitionLog(StreamPartition at, ViolationReporter violations) {
+    PartitionLog(StreamPartition at, StreamIndex index, ViolationReporter violations) {
+        this.byEntity = index.byEntity;
+        this.byId = index.byId;
         this.at = at;
         this.violations = violations;
     }
@@ -58,6 +71,7 @@ final class PartitionLog {
         }
         List<Entry> ofEntity = byEntity.computeIfAbsent(record.event().entity(), e -> new ArrayList<>());
         Entry entry = new Entry(
+                this,
                 head(),
                 record.committedAt(),
                 record.entityNo(),
@@ -91,6 +105,10 @@ final class PartitionLog {
         first = removed.nextClearBit(0);
     }
 
+    int stream() {
+        return at.stream();
+    }
+
     int partition() {
         return at.partition();
     }
@@ -101,9 +119,8 @@ final class PartitionLog {
 
     /** Counts the records that match a queue instance. */
     long count(InstanceSpec instance) {
-        return byEntity.entrySet().stream()
-                .filter(ofEntity -> ofEntity.getKey().tenant().equals(instance.tenant()))
-                .flatMap(ofEntity -> ofEntity.getValue().stream())
+        return entries.stream()
+.filter(entry -> entry.entity().tenant().equals(instance.tenant()))
                 .filter(entry -> instance.filter().passesType(entry.type()))
                 .count();
     }
@@ -137,12 +154,12 @@ final class PartitionLog {
         first = removed.nextClearBit((int) first);
     }
 
-    /** Returns an entity's records, oldest first. */
+    /** Returns an entity's records in the whole stream, oldest first. */
     List<Entry> entriesOf(EntityRef entity) {
         return byEntity.getOrDefault(entity, List.of());
     }
 
-    /** Returns an event's records, oldest first. A stream child may forward an event more than once. */
+    /** Returns an event's records in the whole stream, oldest first. A stream child may forward an event more than once. */
     List<Entry> occurrencesOf(UUID id) {
         return byId.getOrDefault(id, List.of());
     }

@@ -35,7 +35,7 @@ final class QueueChecker {
     }
 
     /** An instance queue's completed items, and the lease expiry of its in-flight items by the database clock. */
-    private record InstanceQueue(InstanceSpec spec, Set<ItemVersion> completed, Map<ItemVersion, Instant> inFlight) {
+    private record InstanceQueue(InstanceSpec spec, int firstPartition, Set<ItemVersion> completed, Map<ItemVersion, Instant> inFlight) {
 
         @Override
         public String toString() {
@@ -50,8 +50,8 @@ final class QueueChecker {
     }
 
     /** Records a registered instance. */
-    void registered(long no, InstanceSpec spec) {
-        queues.putIfAbsent(no, new InstanceQueue(spec, new HashSet<>(), new HashMap<>()));
+    void registered(long no, InstanceSpec spec, int firstPartition) {
+        queues.putIfAbsent(no, new InstanceQueue(spec, firstPartition, new HashSet<>(), new HashMap<>()));
     }
 
     /** Returns the number of completed items of an instance queue. */
@@ -117,6 +117,7 @@ final class QueueChecker {
         for (Entry before : scope) {
             ItemVersion item = new ItemVersion(before.entityNo(), before.version());
             if (before.version() < claim.version()
+ && before.log().partition() >= queue.firstPartition()
                     && !queue.completed().contains(item)
                     && !sameBatch.contains(item)
                     && !isDead(claims, claim.line(), item)) {

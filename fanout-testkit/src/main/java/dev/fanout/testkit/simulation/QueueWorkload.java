@@ -8,6 +8,7 @@ import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
 import dev.fanout.Queue.Depth;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues.Registration;
 import dev.fanout.spi.Store;
@@ -81,13 +82,31 @@ final class QueueWorkload {
                         .orElseThrow()
                         .no();
                 instances.put(no, instance);
-                context.queueChecker().registered(no, instance);
+                context.queueChecker().registered(no, instance, firstPartition());
                 return;
             }
+        } catch (IllegalArgumentException startsBeforeRepartition) {
+            if (firstPartition() > 0) {
+                return;
+            }
+            throw startsBeforeRepartition;
         } catch (FanoutException down) {
             context.trace().add(instance.id().hashCode());
         }
         context.schedule(Duration.ofMillis(300), () -> register(instance.fromBeginning()));
+    }
+
+    /** Returns the lowest partition from which a new instance receives events. */
+    private int firstPartition() {
+        Layout layout = store.leases().survey().layout();
+        return layout.reading(layout.attachment(Child.QUEUE.name()).orElseThrow())
+                .first();
+    }
+
+    void liftDepthLimits() {
+        if (context.options().has(Use.QUEUES)) {
+            context.tenants().forEach(tenant -> register(InstanceSpec.of(tenant, SLOW)));
+        }
     }
 
     /** After faults stop, lifts the size limit and checks that every instance has received all published events. */
@@ -95,7 +114,7 @@ final class QueueWorkload {
         if (!context.options().has(Use.QUEUES)) {
             return;
         }
-        context.tenants().forEach(tenant -> register(InstanceSpec.of(tenant, SLOW)));
+        liftDepthLimits();
         boolean mayMiss =
                 context.options().has(Fault.RETENTION) || context.options().has(Fault.HOLES);
         long deadline = context.now() + (mayMiss ? Duration.ofSeconds(10) : TIME_LIMIT).toNanos();

@@ -3,6 +3,7 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
+import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Cursors;
@@ -13,6 +14,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Outbox;
 import dev.fanout.spi.Parked;
+import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
@@ -45,6 +47,9 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
     private Layout layout = new Layout(List.of(), List.of());
     private long leasesReadAt;
 
+    /** The partition set that each child read when this node last took one of its leases. */
+    private final Map<String, Layout.PartitionSet> reading = new HashMap<>();
+
     /** The lease and attachment under which this node processes a partition. */
     record Ownership(Lease lease, @Nullable AttachmentModel attachmentModel) {}
 
@@ -57,13 +62,22 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
 
     /** Returns the lease and attachment under which this node calls a projection. */
     @Nullable
-    Ownership ownership(String child, int generation, int partition) {
-        Ownership serving = ownerships.get(LeaseModel.resource(child, partition));
+    Ownership ownership(Child child, int generation, EntityRef entity) {
+        Ownership serving = ownership(child.name(), child.stream(), entity);
         AttachmentModel attachmentModel = serving == null ? null : serving.attachmentModel();
         boolean isServing = attachmentModel != null && attachmentModel.attachment.generation() == generation;
         return isServing
                 ? serving
-                : ownerships.get(LeaseModel.resource(Layout.Attachment.copyOf(child, generation), partition));
+                : ownership(Layout.Attachment.copyOf(child.name(), generation), child.stream(), entity);
+    }
+
+    @Nullable
+    private Ownership ownership(String attachment, String stream, EntityRef entity) {
+        Layout.PartitionSet set = reading.get(attachment);
+        return set == null
+                ? null
+                : ownerships.get(LeaseModel.resource(
+                        attachment, PartitionFunction.partition(entity, layout.stream(stream).orElseThrow(), set)));
     }
 
     /** Notifies the model that attachments may have changed. */
@@ -118,6 +132,27 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
     @Override
     public Retention retention() {
         return new RecordingRetention(store.retention());
+    }
+
+    @Override
+    public Repartitioning repartitioning() {
+        return new Repartitioning() {
+            @Override
+            public boolean repartition(String stream, int partitions) {
+                boolean done = store.repartitioning().repartition(stream, partitions);
+                changed();
+                return done;
+            }
+
+            @Override
+            public boolean pass(Layout.Attachment attachment, int set) {
+                boolean passed = store.repartitioning().pass(attachment, set);
+                if (passed) {
+                    model.passed(attachment, set);
+                }
+                return passed;
+            }
+        };
     }
 
     @Override
@@ -366,6 +401,9 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
             taken.ifPresent(lease -> {
                 model.leaseModel.taken(lease, leasesReadAt);
                 ownerships.put(resource, new Ownership(lease, attachmentOf(resource)));
+                layout.attachments().stream()
+                        .filter(child -> resource.startsWith("child/" + child.child() + "/"))
+                        .forEach(child -> reading.put(child.child(), layout.reading(child)));
             });
             return taken;
         }

@@ -149,8 +149,7 @@ final class SimulatedChild
     }
 
     private @Nullable Ownership ownershipOf(Event event) {
-        return recordingStore.ownership(
-                child.name(), generation, context.model().logModel.partition(child, event));
+        return recordingStore.ownership(child, generation, event.entity());
     }
 
     private Outcome apply(ProjectionCall call) {

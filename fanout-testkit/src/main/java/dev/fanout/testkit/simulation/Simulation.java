@@ -102,10 +102,11 @@ public final class Simulation {
         application.start();
         faultInjector.start();
         rebuildWorkload.start();
+        new RepartitionWorkload(context, cluster).start();
         new ConsumerWorkload(context, cluster).start();
         context.advance(options.chaos());
         context.throwIfViolated();
-        converge(context, cluster, application, faultInjector, rebuildWorkload);
+        converge(context, cluster, application, faultInjector, rebuildWorkload, queueWorkload);
         rebuildWorkload.check();
         RollupModel.check(context);
         queueWorkload.finish();
@@ -125,12 +126,17 @@ public final class Simulation {
             Cluster cluster,
             Application application,
             FaultInjector faultInjector,
-            RebuildWorkload rebuildWorkload) {
+            RebuildWorkload rebuildWorkload,
+            QueueWorkload queueWorkload) {
         context.stopFaults();
         faultInjector.restart();
         application.stop();
         cluster.heal();
         faultInjector.restoreChildren();
+        if (context.options().has(Use.REPARTITIONS)) {
+            // a queue waits at a barrier for its saturated instances
+            queueWorkload.liftDepthLimits();
+        }
         context.advanceUntil(application::isDone, TIME_LIMIT);
         for (int i = 0; i < ROUNDS; i++) {
             application.startBurst();

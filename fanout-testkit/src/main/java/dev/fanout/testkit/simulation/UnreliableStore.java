@@ -20,6 +20,7 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Outbox;
 import dev.fanout.spi.Parked;
 import dev.fanout.spi.Queues;
+import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Wakes;
@@ -62,6 +63,22 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
     @Override
     public Wakes wakes() {
         return wakes;
+    }
+
+    @Override
+    public Repartitioning repartitioning() {
+        Repartitioning repartitioning = store.repartitioning();
+        return new Repartitioning() {
+            @Override
+            public boolean repartition(String stream, int partitions) {
+                return connection.write(() -> repartitioning.repartition(stream, partitions));
+            }
+
+            @Override
+            public boolean pass(Layout.Attachment attachment, int set) {
+                return connection.write(() -> repartitioning.pass(attachment, set));
+            }
+        };
     }
 
     @Override

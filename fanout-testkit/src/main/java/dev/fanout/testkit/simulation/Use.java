@@ -14,5 +14,7 @@ public enum Use {
     /** A child keeps totals across entities. */
     TOTALS,
     /** Nodes use different lease lengths: every second node's lease is five times as long. */
-    LEASES
+    LEASES,
+    /** Streams are repartitioned, up and down, while other work continues. */
+    REPARTITIONS
 }

@@ -13,6 +13,7 @@ import dev.fanout.spi.Outbox;
 import dev.fanout.spi.Parked;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Queues;
+import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Tenants;
@@ -105,6 +106,11 @@ public abstract class ForwardingStore<T> implements Store<T> {
     @Override
     public History history() {
         return store.history();
+    }
+
+    @Override
+    public Repartitioning repartitioning() {
+        return store.repartitioning();
     }
 
     @Override

@@ -44,6 +44,12 @@ enum BrokenEngine {
             "gates.putAll(step.gates());",
             "gates.clear(); gates.putAll(step.gates());"),
 
+    BARRIER_IGNORED(
+            "a child reads the new partitions before it has finished the sealed ones",
+            "dev.fanout.internal.engine.LocalCursors",
+            "if (child.isWaiting())",
+            "if (child.isWaiting() && child.partition().partition() == child.reading().end())"),
+
     NO_FENCE(
             "the store accepts a write with a stale lease token",
             "dev.fanout.testkit.memory.LeaseTable",
