@@ -140,7 +140,8 @@ public record StreamSpec(
     }
 
     /**
-     * Sets the number of partitions.
+     * Sets the initial number of partitions. {@link Fanout#repartition} changes the stored number, which from then on
+     * overrides this one.
      *
      * @param count 1 to 1024
      * @return the declaration
