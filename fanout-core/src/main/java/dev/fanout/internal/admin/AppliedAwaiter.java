@@ -237,7 +237,10 @@ public final class AppliedAwaiter<T> {
             return layout.attachment(child.name())
                     .map(attachment -> new Awaited(
                             child.name(),
-                            PartitionFunction.partition(appended.entity(), layout.stream(attachment.stream()).orElseThrow(), layout.reading(attachment)),
+                            PartitionFunction.partition(
+                                    appended.entity(),
+                                    layout.stream(attachment.stream()).orElseThrow(),
+                                    layout.reading(attachment)),
                             PartitionFunction.hash(appended.entity()),
                             appended.version()));
         }

@@ -190,8 +190,7 @@ public final class AppendRoutingTable {
                                 "stream '" + spec.name()
                                         + "' is not stored yet: let one process that declares it reach the database with write access"));
         stored.checkPartitions(spec.partitions());
-        if (stored.partitioner() != spec.partitioner()
-                || !stored.entityTypes().equals(spec.entityTypes())) {
+        if (stored.partitioner() != spec.partitioner() || !stored.entityTypes().equals(spec.entityTypes())) {
             throw new StartRefusedException("stream '" + spec.name() + "' is stored with " + stored.partitions()
                     + " partitions by " + stored.partitioner() + " for " + new TreeSet<>(stored.entityTypes())
                     + ", declared with " + spec.partitions() + " by " + spec.partitioner() + " for "

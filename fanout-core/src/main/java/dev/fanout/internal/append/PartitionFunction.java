@@ -32,11 +32,10 @@ public final class PartitionFunction {
 
     /** Returns an entity's partition in one of the stream's partition sets, according to the stream's partitioner. */
     public static int partition(EntityRef entity, Layout.Stream stream, Layout.PartitionSet set) {
-        long hash =
-                switch (stream.partitioner()) {
-                    case ENTITY -> hash(entity);
-                    case TENANT -> hash(entity.tenant());
-                };
+        long hash = switch (stream.partitioner()) {
+            case ENTITY -> hash(entity);
+            case TENANT -> hash(entity.tenant());
+        };
         return set.first() + (int) Long.remainderUnsigned(hash, set.size());
     }
 

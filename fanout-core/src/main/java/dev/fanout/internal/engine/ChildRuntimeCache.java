@@ -86,8 +86,9 @@ final class ChildRuntimeCache<T> {
 
     private ChildRuntime<T> create(Resource.PartitionResource<T> child) {
         ChildSpec<T> spec = child.spec();
-        QueueDeliveryFactory deliveryFactory =
-                spec.kind() == ChildSpec.Kind.QUEUE ? deliveryFactory(child.attachment(), child.reading().size()) : null;
+        QueueDeliveryFactory deliveryFactory = spec.kind() == ChildSpec.Kind.QUEUE
+                ? deliveryFactory(child.attachment(), child.reading().size())
+                : null;
         ChildSpec<T> generationSpec =
                 LazyGenerationProjection.of(spec, child.attachment().generation());
         Supplier<ChildFilter> pathFilter =

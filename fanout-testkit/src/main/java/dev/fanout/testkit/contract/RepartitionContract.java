@@ -55,7 +55,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
         try {
             repartitioning = store.repartitioning();
         } catch (UnsupportedOperationException optional) {
-            abort(optional.getMessage());
+            repartitioning = abort(optional.getMessage());
         }
     }
 
@@ -253,8 +253,8 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
         repartitioning.repartition("assets", 8);
         attach("slow", false, Duration.ofHours(1));
 
-        assertThatThrownBy(() ->
-                        store.history().begin(new Order("slow", Form.IN_PLACE, true, false, "00000000000000f2")))
+        assertThatThrownBy(
+                        () -> store.history().begin(new Order("slow", Form.IN_PLACE, true, false, "00000000000000f2")))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContaining("'slow'");
     }

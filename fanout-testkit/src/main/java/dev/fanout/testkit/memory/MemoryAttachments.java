@@ -77,7 +77,9 @@ final class MemoryAttachments implements Attachments {
         Layout.Stream stream = database.layout.stream(attachment.stream()).orElseThrow();
         if (stream.isRepartitioned()) {
             MemoryRepartitioning.enter(
-                    database, attachment, fromBeginning ? 0 : stream.currentSet().index());
+                    database,
+                    attachment,
+                    fromBeginning ? 0 : stream.currentSet().index());
         }
     }
 

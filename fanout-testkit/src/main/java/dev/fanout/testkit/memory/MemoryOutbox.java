@@ -79,10 +79,7 @@ final class MemoryOutbox implements Outbox {
             LogRecord record = publish(outboxRow, to);
             bytes = bytes < record.size() ? -1 : bytes - record.size();
             placed.add(new Placed(
-                    outboxRow.id(),
-                    to,
-                    record.position(),
-                    bytes < 0 ? Optional.empty() : Optional.of(record)));
+                    outboxRow.id(), to, record.position(), bytes < 0 ? Optional.empty() : Optional.of(record)));
         }
         return placed;
     }
@@ -98,7 +95,8 @@ final class MemoryOutbox implements Outbox {
         return database.layout.stream(outboxRow.to().stream())
                 .filter(Layout.Stream::isRepartitioned)
                 .map(stream -> new StreamPartition(
-                        stream.no(), PartitionFunction.partition(outboxRow.event().entity(), stream)))
+                        stream.no(),
+                        PartitionFunction.partition(outboxRow.event().entity(), stream)))
                 .orElse(outboxRow.to());
     }
 

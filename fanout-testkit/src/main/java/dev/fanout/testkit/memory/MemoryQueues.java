@@ -90,7 +90,9 @@ final class MemoryQueues implements Queues {
                 .map(LogTable.LogRow::committedAt)
                 .max(Comparator.naturalOrder())
                 .ifPresent(last -> Repartitioning.checkStart(
-                        spec, last, Duration.between(last, database.clock.instant()).compareTo(retention) < 0));
+                        spec,
+                        last,
+                        Duration.between(last, database.clock.instant()).compareTo(retention) < 0));
     }
 
     private List<StreamPartition> partitions(Attachment attachment) {

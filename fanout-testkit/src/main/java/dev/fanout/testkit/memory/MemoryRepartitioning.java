@@ -36,8 +36,8 @@ final class MemoryRepartitioning implements Repartitioning {
             database.layout.addSet(stream, partitions);
             layout.attachments().stream()
                     .filter(child -> child.stream() == stream.no())
-                    .forEach(child ->
-                            database.layout.setReading(child, layout.reading(child).index()));
+                    .forEach(child -> database.layout.setReading(
+                            child, layout.reading(child).index()));
             database.leases.revoke("lane/" + stream.lane());
             database.wakes.changed();
             return true;

@@ -85,7 +85,10 @@ final class ParkedTable {
     /** Moves an attachment's parked entities to other partitions. */
     void move(Layout.Attachment attachment, LongToIntFunction partitionOf) {
         for (ParkedRow row : rows(attachment).toList()) {
-            undoLog.put(entities, row.parkedKey(), row.in(partitionOf.applyAsInt(row.parkedKey().entity())));
+            undoLog.put(
+                    entities,
+                    row.parkedKey(),
+                    row.in(partitionOf.applyAsInt(row.parkedKey().entity())));
             NavigableMap<Long, LogTable.LogRow> waiting = events(row.parkedKey());
             new TreeMap<>(waiting).forEach((version, event) -> undoLog.put(waiting, version, event.moved()));
         }

@@ -72,10 +72,13 @@ final class AttachmentModel {
 
         /** Returns the record of an event parked at a position. */
         Entry parked(@Nullable EntityRef entity, long version, long position) {
-            return position >= 0 && position < log.head() ? log.get(position) : (position < 0 ? log : history).entriesOf(Objects.requireNonNull(entity)).stream()
-                            .filter(entry -> entry.version() == version)
-                            .findFirst()
-                            .orElseThrow();
+            return position >= 0 && position < log.head()
+                    ? log.get(position)
+                    : (position < 0 ? log : history)
+                            .entriesOf(Objects.requireNonNull(entity)).stream()
+                                    .filter(entry -> entry.version() == version)
+                                    .findFirst()
+                                    .orElseThrow();
         }
     }
 
@@ -126,7 +129,9 @@ final class AttachmentModel {
     /** Returns the partition that holds a record; null if the record is in another stream or a later partition. */
     @Nullable
     PartitionModel partitionOf(Entry entry) {
-        return entry.log().stream() == attachment.stream() ? partitions.get(entry.log().partition()) : null;
+        return entry.log().stream() == attachment.stream()
+                ? partitions.get(entry.log().partition())
+                : null;
     }
 
     /** Returns whether a cursor has passed a record. */

@@ -84,9 +84,9 @@ final class LogModel {
     @Nullable
     private Entry fromHistory(AttachmentModel target, Event event) {
         return entriesOf(target.child.root(), event.entity()).stream()
-                        .filter(entry -> entry.id().equals(event.id()))
-                        .findFirst()
-                        .orElse(null);
+                .filter(entry -> entry.id().equals(event.id()))
+                .findFirst()
+                .orElse(null);
     }
 
     @Nullable
@@ -127,11 +127,18 @@ final class LogModel {
 
     /** Returns an entity's retained records in the root stream. */
     List<Entry> retainedEntries(Child child, EntityRef entity) {
-        return entriesOf(child.root(), entity).stream().filter(entry -> !entry.isRemoved()).toList();
+        return entriesOf(child.root(), entity).stream()
+                .filter(entry -> !entry.isRemoved())
+                .toList();
     }
 
     PartitionLog log(StreamPartition at) {
-        return logs.computeIfAbsent(at, partition -> new PartitionLog(partition, indexes.computeIfAbsent(at.stream(), no -> new PartitionLog.StreamIndex()), violations));
+        return logs.computeIfAbsent(
+                at,
+                partition -> new PartitionLog(
+                        partition,
+                        indexes.computeIfAbsent(at.stream(), no -> new PartitionLog.StreamIndex()),
+                        violations));
     }
 
     Collection<Layout.Stream> streams() {

@@ -113,7 +113,9 @@ final class Model {
             known.setPredecessor(current(attachment.child()));
         }
         known.attachment = attachment;
-        for (int partition = known.partitions().size(); partition < logModel.partitionsOf(attachment.stream()); partition++) {
+        for (int partition = known.partitions().size();
+                partition < logModel.partitionsOf(attachment.stream());
+                partition++) {
             known.addPartition(partition, partitionModel(known, partition, Cursor.START));
         }
         known.reactivate();
@@ -136,7 +138,9 @@ final class Model {
         AttachmentModel serving = current(attachment.declared());
         AttachmentModel created = new AttachmentModel(attachment, rebuilding);
         for (int partition = 0; partition < logModel.partitionsOf(attachment.stream()); partition++) {
-            created.addPartition(partition, partitionModel(created, partition, store.cursors().cursor(attachment, partition)));
+            created.addPartition(
+                    partition,
+                    partitionModel(created, partition, store.cursors().cursor(attachment, partition)));
             PartitionLog log = created.partition(partition).log;
             long startPosition = created.partition(partition).startPosition;
             long expected = created.isBackfilled() && serving != null
@@ -299,12 +303,15 @@ final class Model {
         PartitionModel partitionModel = owner.partition(checkpoint.partition());
         checkpoint.gates().forEach((entity, gate) -> {
             EntityModel entityModel = owner.entityModel(entity);
-            entityModel.parked.subMap(entityModel.gate, false, Math.max(gate, entityModel.gate), true).forEach((version, position) -> {
-                if (position < 0) {
-                    Entry moved = partitionModel.parked(entityModel.entity, version, position);
-                    recordEffect(owner, checkpoint, moved, OptionalInt.empty());
-                }
-            });
+            entityModel
+                    .parked
+                    .subMap(entityModel.gate, false, Math.max(gate, entityModel.gate), true)
+                    .forEach((version, position) -> {
+                        if (position < 0) {
+                            Entry moved = partitionModel.parked(entityModel.entity, version, position);
+                            recordEffect(owner, checkpoint, moved, OptionalInt.empty());
+                        }
+                    });
         });
         // requeued events are behind the cursor
         long from = checkpoint.gates().keySet().stream()
@@ -335,7 +342,8 @@ final class Model {
                 .toList();
         PartitionModel partitionModel = owner.partition(checkpoint.partition());
         for (Forward forward : inOrder) {
-            Entry entry = partitionModel.parked(owner.entityModel(forward.entityNo()).entity, forward.version(), forward.position());
+            Entry entry = partitionModel.parked(
+                    owner.entityModel(forward.entityNo()).entity, forward.version(), forward.position());
             recordEffect(owner, checkpoint, entry, OptionalInt.of(forward.route().stream()));
             pending.committed(forward.route().stream(), entry.entity(), entry.id(), entry.version());
         }

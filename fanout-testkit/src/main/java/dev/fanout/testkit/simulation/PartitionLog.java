@@ -120,7 +120,7 @@ final class PartitionLog {
     /** Counts the records that match a queue instance. */
     long count(InstanceSpec instance) {
         return entries.stream()
-.filter(entry -> entry.entity().tenant().equals(instance.tenant()))
+                .filter(entry -> entry.entity().tenant().equals(instance.tenant()))
                 .filter(entry -> instance.filter().passesType(entry.type()))
                 .count();
     }

@@ -35,7 +35,8 @@ final class QueueChecker {
     }
 
     /** An instance queue's completed items, and the lease expiry of its in-flight items by the database clock. */
-    private record InstanceQueue(InstanceSpec spec, int firstPartition, Set<ItemVersion> completed, Map<ItemVersion, Instant> inFlight) {
+    private record InstanceQueue(
+            InstanceSpec spec, int firstPartition, Set<ItemVersion> completed, Map<ItemVersion, Instant> inFlight) {
 
         @Override
         public String toString() {
@@ -117,7 +118,7 @@ final class QueueChecker {
         for (Entry before : scope) {
             ItemVersion item = new ItemVersion(before.entityNo(), before.version());
             if (before.version() < claim.version()
- && before.log().partition() >= queue.firstPartition()
+                    && before.log().partition() >= queue.firstPartition()
                     && !queue.completed().contains(item)
                     && !sameBatch.contains(item)
                     && !isDead(claims, claim.line(), item)) {

@@ -77,7 +77,9 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
         return set == null
                 ? null
                 : ownerships.get(LeaseModel.resource(
-                        attachment, PartitionFunction.partition(entity, layout.stream(stream).orElseThrow(), set)));
+                        attachment,
+                        PartitionFunction.partition(
+                                entity, layout.stream(stream).orElseThrow(), set)));
     }
 
     /** Notifies the model that attachments may have changed. */
