@@ -193,6 +193,27 @@ class UpcastingTest {
     }
 
     @Test
+    void a_failure_for_an_event_that_was_applied_ahead_of_the_cursor_parks_nothing() throws Exception {
+        Projection failsForX = event ->
+                event.entity().id().equals("x") ? Outcome.failed(new IllegalStateException("down")) : view.apply(event);
+        Fanout<Connection> first = start(newRelease()
+                .settings(SETTINGS.attempts(1_000))
+                .child("view", c -> c.of("orders").projection(failsForX)));
+        append(first, order("x").event("order.paid", new Cents(1)));
+        assertThat(first.awaitApplied("view", append(first, created("a", 1)), TIMEOUT))
+                .isEqualTo(Applied.APPLIED);
+        first.close();
+        failingOrders.add("a");
+
+        Fanout<Connection> second =
+                start(newRelease().child("view", c -> c.of("orders").projection(view)));
+        Appended paid = append(second, order("a").event("order.paid", new Cents(2)));
+
+        assertThat(second.awaitApplied("view", paid, TIMEOUT)).isEqualTo(Applied.APPLIED);
+        assertThat(second.children().parked("view")).isEmpty();
+    }
+
+    @Test
     void an_upcaster_that_hangs_is_interrupted_and_parks_its_entity() throws Exception {
         Fanout<Connection> fanout = start(oldRelease()
                 .settings(SETTINGS.handlerTimeout(Duration.ofSeconds(1)))
