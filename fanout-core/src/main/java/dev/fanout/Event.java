@@ -120,6 +120,16 @@ public record Event(
         return revision;
     }
 
+    /**
+     * Returns whether this tombstone comes from {@link Fanout#erase}: it either replaces an erased event, or follows the
+     * last of them. It passes every filter, and has the type {@code <entity type>.deleted} and the payload {@code null}.
+     *
+     * @return whether the derived store must delete all that it holds of the entity
+     */
+    public boolean erased() {
+        return deleted && "true".equals(headers.get("fanout-erased"));
+    }
+
     /** {@return a copy of this event with {@link #replayed()} set} */
     public Event asReplayed() {
         return new Event(

@@ -6,6 +6,7 @@ import dev.fanout.internal.admin.DefaultChildren;
 import dev.fanout.internal.admin.DefaultQueue;
 import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.DefaultRepartition;
+import dev.fanout.internal.admin.Eraser;
 import dev.fanout.internal.admin.StreamDeletion;
 import dev.fanout.internal.admin.TenantEventReader;
 import dev.fanout.internal.append.AppendPlan;
@@ -329,6 +330,55 @@ public final class Fanout<T> implements AutoCloseable {
      */
     public void deleteStream(String name) {
         new StreamDeletion<>(engine).delete(Names.check("stream", Objects.requireNonNull(name, "name")));
+    }
+
+    /**
+     * Erases an entity's data for good: its state, the payloads, headers and idempotency keys of its events, and the
+     * stored failure causes. Each event becomes an {@linkplain Event#erased() erased tombstone} with the same version,
+     * and one more tombstone goes to every stream that the entity has reached. It passes all filters, and a parked
+     * entity is requeued, so that every child can delete its copy.
+     *
+     * <p>Commits in its own transactions, and waits for the entity's lock as an append does. This process need not
+     * declare or run anything. Other processes drop their cached events within seconds; a delivery that is already
+     * running is followed by the tombstone. Repeating the call is harmless, and a later append recreates the entity.
+     *
+     * @param entity the entity; its tenant, type and id remain stored
+     * @return true if the entity is now erased, false if it does not exist
+     * @throws FanoutException if another transaction holds the entity's lock for 30 seconds
+     * @throws StoreUnavailableException if the database is unreachable; call again
+     */
+    public boolean erase(EntityRef entity) {
+        return new Eraser(engine).erase(Objects.requireNonNull(entity, "entity"));
+    }
+
+    /**
+     * Erases every entity of a tenant as {@link #erase} does, in bounded transactions. If the call is interrupted, call
+     * it again from any process: entities that are already erased get no second tombstone. Stop the tenant's appends
+     * first, because events that are appended meanwhile may remain.
+     *
+     * @param tenant the tenant
+     * @param watcher receives the progress, in entities, after each transaction and at the end; an exception stops the
+     *     erasure
+     * @return the final progress; {@link Progress#done()} is 0 if the tenant has no entities
+     * @throws IllegalArgumentException if the tenant is invalid
+     * @throws StoreUnavailableException if the database is unreachable; call again
+     */
+    public Progress eraseTenant(String tenant, java.util.function.Consumer<? super Progress> watcher) {
+        return new Eraser(engine)
+                .eraseTenant(
+                        EntityRef.checkTenant(Objects.requireNonNull(tenant, "tenant")),
+                        Objects.requireNonNull(watcher, "watcher"));
+    }
+
+    /**
+     * Erases every entity of a tenant without reporting progress.
+     *
+     * @param tenant the tenant
+     * @return the final progress
+     * @see #eraseTenant(String, java.util.function.Consumer)
+     */
+    public Progress eraseTenant(String tenant) {
+        return eraseTenant(tenant, progress -> {});
     }
 
     /**

@@ -59,8 +59,20 @@ public interface Leases {
      *
      * @param no the incarnation number, from 0
      * @param over whether the database shows evidence of a restore that has not been recorded yet
+     * @param erasures how many transactions have {@linkplain Erasures#erase erased} events
      */
-    record Incarnation(int no, boolean over) {}
+    record Incarnation(int no, boolean over, long erasures) {
+
+        /**
+         * Creates an incarnation without erasures.
+         *
+         * @param no the incarnation number
+         * @param over whether the database shows evidence of a restore that has not been recorded yet
+         */
+        public Incarnation(int no, boolean over) {
+            this(no, over, 0);
+        }
+    }
 
     /**
      * A snapshot of all nodes, leases, log heads, streams and children. MUST come from a single database snapshot: a

@@ -139,6 +139,16 @@ public interface Store<T> extends AutoCloseable {
     History history();
 
     /**
+     * Returns the operations that erase entities.
+     *
+     * @return the same instance on every call
+     * @throws UnsupportedOperationException if the store does not override this method
+     */
+    default Erasures erasures() {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot erase: override Store.erasures()");
+    }
+
+    /**
      * Returns the operations on nodes and leases.
      *
      * @return the same instance on every call

@@ -9,6 +9,7 @@ import dev.fanout.postgres.internal.cluster.PostgresLagStore;
 import dev.fanout.postgres.internal.cluster.PostgresLeases;
 import dev.fanout.postgres.internal.cursor.PostgresCursors;
 import dev.fanout.postgres.internal.cursor.PostgresParked;
+import dev.fanout.postgres.internal.erasure.PostgresErasures;
 import dev.fanout.postgres.internal.jdbc.DirectConnections;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
@@ -30,6 +31,7 @@ import dev.fanout.spi.Claims;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Distances;
+import dev.fanout.spi.Erasures;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases;
@@ -80,6 +82,7 @@ public final class PostgresStore implements Store<Connection> {
     private final PostgresOutbox outbox;
     private final PostgresLog log;
     private final PostgresTenantEventReader tenants;
+    private final PostgresErasures erasures;
     private final PostgresCursors cursors;
     private final PostgresParked parked;
     private final PostgresAttachments attachments;
@@ -105,6 +108,7 @@ public final class PostgresStore implements Store<Connection> {
         this.outbox = new PostgresOutbox(storeContext, tenantNotifications);
         this.log = new PostgresLog(storeContext);
         this.tenants = new PostgresTenantEventReader(storeContext);
+        this.erasures = new PostgresErasures(storeContext);
         this.cursors = new PostgresCursors(storeContext, settings.deliveries(), interceptor);
         this.parked = new PostgresParked(storeContext);
         this.attachments = new PostgresAttachments(storeContext);
@@ -270,6 +274,11 @@ public final class PostgresStore implements Store<Connection> {
     @Override
     public Tenants tenants() {
         return tenants;
+    }
+
+    @Override
+    public Erasures erasures() {
+        return erasures;
     }
 
     @Override

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BaselineImport<T> {
 
-    private static final String TYPE = "fanout.baseline";
+    static final String TYPE = "fanout.baseline";
     private static final int ROWS = 500;
 
     private final Engine<T> engine;

@@ -120,6 +120,7 @@ public final class ItemClaimer {
 
     private List<Item> claim(List<Line> lines, int most, ClaimMode mode, Duration lease) {
         if (lines.isEmpty()) {
+            itemEventCache.dropIfStale();
             return List.of();
         }
         List<Long> numbers = lines.stream().map(Line::no).toList();
@@ -212,6 +213,7 @@ public final class ItemClaimer {
 
     private List<Item> items(List<Line> lines, List<Claim> got) {
         if (got.isEmpty()) {
+            itemEventCache.dropIfStale();
             return List.of();
         }
         Map<Long, Line> names = lines.stream().collect(Collectors.toMap(Line::no, line -> line));

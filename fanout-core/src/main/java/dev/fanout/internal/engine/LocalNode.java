@@ -57,6 +57,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final LocalCursors<T> cursors;
     private final RebuildWorkerFactory<T> rebuilds;
     private final Housekeeping<T> housekeeping;
+    private final ErasureMonitor erasureMonitor;
 
     private volatile LeasableResources<T> leasableResources;
     private final AtomicBoolean stale = new AtomicBoolean();
@@ -72,7 +73,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             DatabaseOutageTracker databaseOutageTracker,
             WaiterRegistry waiterRegistry,
             LagMonitor lagMonitor,
-            Runnable onRestore) {
+            Runnable onRestore,
+            Runnable onErasure) {
         Platform platform = store.platform();
         Settings settings = engineConfig.settings();
         FanoutListener listener = engineConfig.listener();
@@ -97,6 +99,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.relays = new LocalRelays(context);
         this.rebuilds = new RebuildWorkerFactory<>(store, engineConfig, childRegistry, new RevokedLeaseTracker());
         this.housekeeping = new Housekeeping<>(context, childRegistry, onRestore);
+        this.erasureMonitor = new ErasureMonitor(store, settings, this::dropCachedEvents, onErasure);
         ChildRuntimeCache<T> childRuntimeCache = new ChildRuntimeCache<>(
                 store, engineConfig, childRegistry, this::layout, this::appended, this::refreshCapabilities);
         CursorContext cursorContext = new CursorContext(
@@ -224,6 +227,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         reconcileSoon();
     }
 
+    void dropCachedEvents() {
+        cursors.logCache().clear();
+    }
+
     void appended(WakeSource source) {
         relays.notified(source);
     }
@@ -310,6 +317,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         relays.setOthersAlive(alive.size() > 1);
         rebuilds.revokedLeaseTracker().update(survey, alive);
         housekeeping.detectRestore(survey.incarnation());
+        erasureMonitor.onSurvey(survey.incarnation().erasures());
         if (stale.getAndSet(false)) {
             reconciler.replaceWorkers();
             cursors.replaceCaches();
@@ -331,6 +339,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     public void sweep() {
         refreshCapabilities();
         housekeeping.sweep();
+        erasureMonitor.sweep();
     }
 
     private void leaveToOthers(String child, String why) {

@@ -63,6 +63,11 @@ public final class QueueItemEventCache {
         generation();
     }
 
+    /** Empties the cache if the store has seen a restore or an erasure, so that an idle consumer keeps no erased event. */
+    public void dropIfStale() {
+        generation();
+    }
+
     /** Returns a counter that rises whenever data read earlier may be stale, and empties the cache if it has risen. */
     public synchronized long generation() {
         long now = invalidations + claims.generation();

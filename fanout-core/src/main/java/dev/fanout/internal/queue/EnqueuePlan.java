@@ -247,7 +247,7 @@ final class EnqueuePlan {
             return false;
         }
         Predicate<Event> function = functionOf(instance);
-        boolean passes = function == null || calls.test(instance, function, record.event());
+        boolean passes = function == null || record.event().erased() || calls.test(instance, function, record.event());
         instanceFilterRetrier.succeeded(instance.no(), record.entityNo());
         return passes;
     }

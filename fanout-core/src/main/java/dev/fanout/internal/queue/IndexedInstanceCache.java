@@ -10,6 +10,7 @@ import dev.fanout.spi.Queues;
 import dev.fanout.spi.Queues.Subscription;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,6 +38,7 @@ public final class IndexedInstanceCache {
 
     private final Map<Long, CachedInstance> all = new HashMap<>();
     private final Map<String, FilterIndex<CachedInstance>> tenants = new HashMap<>();
+    private final Map<String, Set<CachedInstance>> allOfTenant = new HashMap<>();
     private final Map<Long, String> unregistered = new HashMap<>();
     private final HangingFilterCallLimiter hangingCallLimiter = new HangingFilterCallLimiter();
     private long known;
@@ -98,6 +100,9 @@ public final class IndexedInstanceCache {
         }
         CachedInstance one = new CachedInstance(stored, config(stored), function == null ? null : factory(function));
         all.put(stored.no(), one);
+        allOfTenant
+                .computeIfAbsent(stored.tenant(), tenant -> new LinkedHashSet<>(2))
+                .add(one);
         tenants.computeIfAbsent(stored.tenant(), tenant -> new FilterIndex<>()).put(one, Filter.parse(stored.filter()));
     }
 
@@ -124,14 +129,19 @@ public final class IndexedInstanceCache {
         FilterIndex<CachedInstance> index = tenants.get(stored.tenant());
         if (before != null && index != null) {
             index.remove(before);
+            allOfTenant.computeIfPresent(
+                    stored.tenant(), (tenant, set) -> set.remove(before) && set.isEmpty() ? null : set);
             if (index.isEmpty()) {
                 tenants.remove(stored.tenant());
             }
         }
     }
 
-    /** Returns the tenant's instances whose declarative filter accepts an event. Calls no filter functions. */
+    /** Returns the tenant's instances whose declarative filter accepts an event, or all of them for an erased event. Calls no filter functions. */
     synchronized Collection<CachedInstance> matching(Event event) {
+        if (event.erased()) {
+            return List.copyOf(allOfTenant.getOrDefault(event.entity().tenant(), Set.of()));
+        }
         FilterIndex<CachedInstance> index = tenants.get(event.entity().tenant());
         return index == null ? List.of() : index.passing(event);
     }

@@ -9,7 +9,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects a child's events: applies the declarative filter first, then the registered function.
+ * Selects a child's events: applies the declarative filter first, then the registered function. An erased event
+ * passes both, because the child may hold data of its entity.
  *
  * @param declarative the declarative filter, if any
  * @param function the filter function, if any
@@ -35,17 +36,17 @@ public record ChildFilter(
 
     @Override
     public boolean test(Event event) {
-        return passesDeclarative(event) && (function == null || function.test(event));
+        return event.erased() || (passesDeclarative(event) && (function == null || function.test(event)));
     }
 
     /** Tests an event, limiting the function to the handler timeout. */
     public boolean test(Event event, CallWatchdog callWatchdog) {
-        return passesDeclarative(event) && (function == null || callWatchdog.test(function, event));
+        return event.erased() || (passesDeclarative(event) && (function == null || callWatchdog.test(function, event)));
     }
 
     /** Tests only the declarative filter, which runs no user code and needs no timeout. */
     public boolean passesDeclarative(Event event) {
-        return declarative == null || declarative.passes(event);
+        return declarative == null || event.erased() || declarative.passes(event);
     }
 
     /** Returns whether events of a type can pass. Runs no user code. */

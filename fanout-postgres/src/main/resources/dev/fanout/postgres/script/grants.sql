@@ -46,6 +46,8 @@ grant select, insert, update, delete on ${schema}.parked_entity, ${schema}.parke
 grant select, insert, update, delete on ${schema}.rebuild, ${schema}.rebuild_place, ${schema}.pruned to ${roles}_runner;
 grant select, insert, delete on ${schema}.predecessor to ${roles}_runner;
 grant delete on ${schema}.event to ${roles}_runner; -- to prune the history
+grant update on ${schema}.event to ${roles}_runner; -- to erase
+grant select, insert, update on ${schema}.erasure, ${schema}.erasure_counter to ${roles}_runner;
 grant select, insert on ${schema}.incarnation to ${roles}_runner;
 grant select, insert, update, delete on ${schema}.failure to ${roles}_runner;
 grant select, insert, update, delete on ${schema}.node, ${schema}.lease to ${roles}_runner;

@@ -213,6 +213,7 @@ class ArchitectureTest {
             "cursor",
             "queue",
             "rebuild",
+            "erasure",
             "cluster",
             "notify");
 

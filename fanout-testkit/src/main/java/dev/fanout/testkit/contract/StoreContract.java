@@ -267,6 +267,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Erasure. */
+    @Nested
+    class Erasing extends ErasureContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Per-tenant event numbering. */
     @Nested
     class Numbering extends TenantContract<T> {

@@ -5,6 +5,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Holding;
+import dev.fanout.spi.Erasures;
 import dev.fanout.testkit.memory.QueueTable.QueuedItem;
 import java.time.Duration;
 import java.time.Instant;
@@ -365,5 +366,24 @@ final class ClaimTable {
 
     void requeueDead(UnsettledItem entry, Instant now) {
         put(new UnsettledItem(entry.item(), ItemState.WAITING, now, entry.attempts(), 0, entry.cause(), entry.since()));
+    }
+
+    /** Overwrites the causes of items whose events are erased, and returns their number. */
+    long clearErasedCauses(ErasureTable erasures, int limit) {
+        List<UnsettledItem> stale = unsettledItems.values().stream()
+                .filter(entry -> !entry.cause().isEmpty() && !entry.cause().equals(Erasures.CAUSE))
+                .filter(entry ->
+                        entry.item().version() < erasures.version(entry.item().entityNo()))
+                .limit(limit)
+                .toList();
+        stale.forEach(entry -> put(new UnsettledItem(
+                entry.item(),
+                entry.itemState(),
+                entry.due(),
+                entry.attempts(),
+                entry.failures(),
+                Erasures.CAUSE,
+                entry.since())));
+        return stale.size();
     }
 }

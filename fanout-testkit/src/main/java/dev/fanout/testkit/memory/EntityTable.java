@@ -5,7 +5,9 @@ import dev.fanout.Codec;
 import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.Payload;
+import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Result;
+import dev.fanout.spi.Appends.Route;
 import dev.fanout.spi.History.Numbered;
 import dev.fanout.spi.History.Page;
 import dev.fanout.spi.LogRecord;
@@ -21,6 +23,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Stores entities, their events and their idempotency keys. */
@@ -30,6 +33,7 @@ final class EntityTable {
     private final Map<EntityRef, NavigableMap<Long, EventRow>> events = new HashMap<>();
     private final Map<Long, EntityRef> names = new HashMap<>();
     private final Map<IdempotencyKey, Result.Repeated> keys = new HashMap<>();
+    private final Map<EntityRef, Collection<Route>> routesWhenPruned = new HashMap<>();
     private final UndoLog undoLog;
     private final Sequence numbers;
     private final Sequence inserts;
@@ -109,6 +113,7 @@ final class EntityTable {
 
     /** Deletes an event, and its append's idempotency key if it is that append's first event. */
     void remove(EventRow event) {
+        undoLog.put(routesWhenPruned, event.entity(), routes(event.entity()));
         undoLog.remove(events(event.entity()), event.version());
         undoLog.removeIf(keys, key -> key.entity().equals(event.entity()) && isOf(event, key));
     }
@@ -116,6 +121,24 @@ final class EntityTable {
     private boolean isOf(EventRow event, IdempotencyKey key) {
         Result.Repeated append = keys.get(key);
         return append != null && append.events().get(0).version() == event.version();
+    }
+
+    /** Replaces the content of an entity's events, and deletes its idempotency keys. */
+    void rewrite(EntityRef entity, UnaryOperator<NewEvent> change) {
+        history(entity).forEach(event -> undoLog.set(event.content(), change.apply(event.facts())));
+        undoLog.removeIf(keys, key -> key.entity().equals(entity));
+    }
+
+    /** Returns the latest route to each stream that an entity's events were appended to, including pruned events. */
+    Collection<Route> routes(EntityRef entity) {
+        Map<Integer, Route> latest = new TreeMap<>();
+        routesWhenPruned.getOrDefault(entity, List.of()).forEach(route -> latest.put(route.stream(), route));
+        history(entity).forEach(event -> event.facts().routes().forEach(route -> latest.put(route.stream(), route)));
+        return latest.values();
+    }
+
+    Stream<EntityRef> ofTenant(String tenant) {
+        return rows.keySet().stream().filter(entity -> entity.tenant().equals(tenant));
     }
 
     /** Returns the highest entity number. */

@@ -11,12 +11,28 @@ import dev.fanout.spi.Appends.NewEvent;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** An immutable stored event. {@code seq} gives the insertion order. */
-record EventRow(long seq, EntityRef entity, long entityNo, long version, NewEvent facts, Instant occurredAt) {
+/** A stored event, shared by all tables that refer to it. {@code seq} gives the insertion order. Only an erasure replaces the content. */
+record EventRow(
+        long seq,
+        EntityRef entity,
+        long entityNo,
+        long version,
+        AtomicReference<NewEvent> content,
+        Instant occurredAt) {
+
+    EventRow(long seq, EntityRef entity, long entityNo, long version, NewEvent facts, Instant occurredAt) {
+        this(seq, entity, entityNo, version, new AtomicReference<>(facts), occurredAt);
+    }
+
+    NewEvent facts() {
+        return Objects.requireNonNull(content.get());
+    }
 
     Event event(Codec codec) {
         return event(codec, 0);
@@ -24,14 +40,14 @@ record EventRow(long seq, EntityRef entity, long entityNo, long version, NewEven
 
     Event event(Codec codec, long tenantSequence) {
         return new Event(
-                facts.id(),
+                facts().id(),
                 entity,
                 version,
-                facts.type(),
-                Payload.of(facts.payload(), codec),
-                facts.headers(),
+                facts().type(),
+                Payload.of(facts().payload(), codec),
+                facts().headers(),
                 occurredAt,
-                facts.deleted(),
+                facts().deleted(),
                 0,
                 tenantSequence,
                 false);
@@ -49,14 +65,14 @@ record EventRow(long seq, EntityRef entity, long entityNo, long version, NewEven
 
     /** Returns the streams that the event was appended to. */
     Set<Integer> streams() {
-        return facts.routes().stream().map(Appends.Route::stream).collect(Collectors.toSet());
+        return facts().routes().stream().map(Appends.Route::stream).collect(Collectors.toSet());
     }
 
     Appended.Id id() {
-        return new Appended.Id(facts.id(), version);
+        return new Appended.Id(facts().id(), version);
     }
 
     int size() {
-        return facts.size();
+        return facts().size();
     }
 }

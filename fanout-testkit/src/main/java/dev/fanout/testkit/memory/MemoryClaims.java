@@ -41,8 +41,7 @@ final class MemoryClaims implements Claims {
     @Override
     public List<Line> lines(String queue, long after, int limit) {
         Instant now = database.clock.instant();
-        return nodeConnection.read(() -> database.queues
-                .instances(queue)
+        return nodeConnection.read(() -> stamped(database.queues.instances(queue))
                 .filter(row -> !row.removed() && row.no() > after)
                 .filter(row -> database.claims.hasDue(row.no(), now)
                         || !database.queues.items(row.no()).isEmpty())
@@ -101,9 +100,9 @@ final class MemoryClaims implements Claims {
         return generation;
     }
 
-    /** Records the incarnation in which items were read. Runs inside the call that reads them. */
+    /** Records the incarnation and the erasures as of which items were read. Runs inside the call that reads them. */
     private <R> R stamped(R items) {
-        generation = database.layout.incarnation();
+        generation = ((long) database.layout.incarnation() << Integer.SIZE) + database.erasures.count();
         return items;
     }
 

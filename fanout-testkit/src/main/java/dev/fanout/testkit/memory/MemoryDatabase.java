@@ -37,6 +37,7 @@ public final class MemoryDatabase {
     final UndoLog undoLog = new UndoLog();
     final Transactions transactions = new Transactions(this);
     final EntityTable entities = new EntityTable(undoLog);
+    final ErasureTable erasures = new ErasureTable(undoLog);
     final OutboxTable outbox;
     final LogTable log = new LogTable(undoLog);
     final LayoutTable layout = new LayoutTable(undoLog);

@@ -10,6 +10,7 @@ import dev.fanout.spi.Claims;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Distances;
+import dev.fanout.spi.Erasures;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases;
@@ -44,6 +45,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     private final MemoryOutbox outbox;
     private final MemoryLog log;
     private final MemoryTenants tenants;
+    private final MemoryErasures erasures;
     private final MemoryCursors cursors;
     private final MemoryParked parked;
     private final MemoryAttachments attachments;
@@ -66,6 +68,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.outbox = new MemoryOutbox(database, nodeConnection, storeConfig, wakes);
         this.log = new MemoryLog(database, nodeConnection, storeConfig);
         this.tenants = new MemoryTenants(database, nodeConnection, storeConfig);
+        this.erasures = new MemoryErasures(database, nodeConnection, appends, platform);
         this.cursors = new MemoryCursors(database, nodeConnection, storeConfig);
         this.parked = new MemoryParked(database, nodeConnection, storeConfig);
         this.queues = new MemoryQueues(database, nodeConnection, storeConfig);
@@ -196,6 +199,11 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     @Override
     public Tenants tenants() {
         return tenants;
+    }
+
+    @Override
+    public Erasures erasures() {
+        return erasures;
     }
 
     @Override

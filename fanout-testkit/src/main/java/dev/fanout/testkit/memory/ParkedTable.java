@@ -7,10 +7,12 @@ import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Freed;
+import dev.fanout.spi.Erasures;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Parked.Request;
 import dev.fanout.spi.Parked.Wish;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
@@ -18,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -223,6 +226,34 @@ final class ParkedTable {
             undoLog.put(entities, row.parkedKey(), row.asked(new PendingRequest(requestCount++, action, upTo)));
         }
         return selected.size();
+    }
+
+    /** Overwrites the causes that may quote erased events, requests a requeue, and returns the number of entities. */
+    long requeueErased(ErasureTable erasures, Duration grace, int limit) {
+        List<ParkedRow> stale = entities.values().stream()
+                .filter(row -> !row.cause().cause().equals(Erasures.CAUSE))
+                .filter(row ->
+                        erasures.mayQuote(row.cause().entityNo(), row.cause().version(), row.lastTriedAt(), grace))
+                .limit(limit)
+                .toList();
+        for (ParkedRow row : stale) {
+            Blocked was = row.cause();
+            PendingRequest request = Objects.requireNonNullElseGet(
+                    row.requestCount(), () -> new PendingRequest(requestCount++, Wish.REQUEUE, was.version()));
+            undoLog.put(
+                    entities,
+                    row.parkedKey(),
+                    new ParkedRow(
+                            row.parkedKey(),
+                            row.partition(),
+                            new Blocked(was.entityNo(), was.version(), Erasures.CAUSE, was.attempts(), was.answered()),
+                            row.attempts(),
+                            row.parkedAt(),
+                            row.lastTriedAt(),
+                            row.pending() + 1,
+                            request));
+        }
+        return stale.size();
     }
 
     List<ParkedEntity> list(int attachment, int limit, EntityTable stored) {

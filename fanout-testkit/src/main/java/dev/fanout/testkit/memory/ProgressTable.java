@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
 
 /** Records the latest relay polls, cursor advances and failures. */
 final class ProgressTable {
@@ -45,6 +46,12 @@ final class ProgressTable {
                 failures,
                 new CursorKey(failed.attachment(), failed.partition()),
                 new Status.Failure(now, failed.cause()));
+    }
+
+    void replaceCauses(UnaryOperator<String> change) {
+        Map.copyOf(failures)
+                .forEach((cursorKey, failure) -> undoLog.put(
+                        failures, cursorKey, new Status.Failure(failure.at(), change.apply(failure.cause()))));
     }
 
     Optional<Status.Failure> failure(CursorKey cursorKey) {

@@ -161,6 +161,24 @@ final class QueueTable {
         undoLog.removeIf(behind, key -> key.attachment() == attachment && key.partition() == partition);
     }
 
+    /** Overwrites the causes of the tenants' lagging instances. */
+    void replaceCauses(Set<String> tenants, String cause) {
+        Map.copyOf(behind)
+                .forEach((key, was) -> instance(was.instance())
+                        .filter(row -> was.cause() != null
+                                && tenants.contains(row.spec().tenant()))
+                        .ifPresent(row -> undoLog.put(
+                                behind,
+                                key,
+                                new Behind(
+                                        was.instance(),
+                                        was.position(),
+                                        was.state(),
+                                        was.change(),
+                                        was.attempts(),
+                                        cause))));
+    }
+
     List<Behind> behind(int attachment, int partition) {
         return behind.entrySet().stream()
                 .filter(entry -> entry.getKey().attachment() == attachment

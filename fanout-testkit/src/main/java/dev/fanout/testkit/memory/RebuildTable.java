@@ -147,6 +147,11 @@ final class RebuildTable {
         find(child).ifPresent(rebuildRow -> undoLog.put(runs, child, change.apply(rebuildRow)));
     }
 
+    void replaceCauses(UnaryOperator<String> change) {
+        List.copyOf(runs.keySet())
+                .forEach(child -> change(child, run -> run.withCause(run.cause().map(change))));
+    }
+
     Place place(int rebuild, int partition) {
         return places.getOrDefault(new ProgressKey(rebuild, partition), Place.START);
     }

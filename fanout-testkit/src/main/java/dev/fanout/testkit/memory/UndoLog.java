@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
 /**
@@ -41,6 +42,11 @@ final class UndoLog {
         } else {
             wrote(() -> rows.remove(key));
         }
+    }
+
+    <V> void set(AtomicReference<V> cell, V value) {
+        V before = cell.getAndSet(value);
+        wrote(() -> cell.set(before));
     }
 
     /** Removes a row and returns the number of rows removed. */

@@ -5,6 +5,7 @@ import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Distances;
+import dev.fanout.spi.Erasures;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases;
@@ -71,6 +72,11 @@ public abstract class ForwardingStore<T> implements Store<T> {
     @Override
     public Tenants tenants() {
         return store.tenants();
+    }
+
+    @Override
+    public Erasures erasures() {
+        return store.erasures();
     }
 
     @Override

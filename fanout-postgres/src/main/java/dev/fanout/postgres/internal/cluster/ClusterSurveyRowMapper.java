@@ -60,7 +60,7 @@ final class ClusterSurveyRowMapper {
     private Incarnation incarnation(ResultSet row) throws SQLException {
         int no = row.getInt("no");
         boolean rolledBack = no < highestIncarnation.accumulateAndGet(no, Math::max);
-        return new Incarnation(no, rolledBack || row.getBoolean("flag"));
+        return new Incarnation(no, rolledBack || row.getBoolean("flag"), row.getLong("value"));
     }
 
     private void addLease(ResultSet row) throws SQLException {

@@ -73,10 +73,11 @@ public final class PostgresClaims implements Claims {
     @Override
     public List<Line> lines(String queue, long after, int limit) {
         return connectionRunner.autocommit("finding instances with items", connection -> {
-            String sql = statements.chain("jdbc/plan-by-index", "queue/find-nonempty-instances");
+            String sql =
+                    statements.chain("jdbc/plan-by-index", "queue/find-nonempty-instances", "queue/read-data-stamp");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 Parameters.of(statement).add(after).add(queue).add(limit);
-                return all(MultiResults.of(statement).skip(1).rows(), PostgresClaims::line);
+                return readWithStamp(MultiResults.of(statement).skip(1), PostgresClaims::line);
             }
         });
     }

@@ -4,7 +4,7 @@
 -- The row kinds share columns regardless of their names: a node has its lease length in `target`, in milliseconds, and
 -- a lease has in `flag` whether another process ended its ownership.
 -- Parameters: none
--- Reads: node, lease, stream, attachment, rebuild, incarnation (all small); log, one backward probe of the primary key
+-- Reads: node, lease, stream, attachment, rebuild, incarnation, erasure_counter (all small); log, one backward probe of the primary key
 --   per partition; parked_entity by parked_entity_wish, which holds only open requests; queue_behind by
 --   queue_behind_asked, which holds only instances that are catching up · Locks: nothing
 -- MUST be one statement, so that a lease is never seen without its node, nor an attachment without the tokens raised
@@ -42,7 +42,8 @@ select 'rebuild', r.no, r.last_entity, r.child, array[r.form, r.state], r.genera
  where r.ended_at is null
    and (r.state = 'DROPPING' or exists (select from ${schema}.attachment a where a.no = r.attachment and a.detached_at is null))
 union all
-select 'incarnation', i.no, null, null, null, 0, null, null, (i.system, i.timeline) <> (t.system, t.timeline) or ${schema}.is_reloaded()
+select 'incarnation', i.no, (select c.transactions from ${schema}.erasure_counter c where c.singleton), null, null, 0, null, null,
+       (i.system, i.timeline) <> (t.system, t.timeline) or ${schema}.is_reloaded()
   from (select n.no, n.system, n.timeline from ${schema}.incarnation n order by n.no desc limit 1) i
  cross join ${schema}.timeline() t
 union all

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Progress;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.engine.ErasureMonitor;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.spi.Erasures;
+import dev.fanout.spi.Platform;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Erases an entity or a tenant on the caller's thread. Needs no declarations and no running node. Keeps no position: a
+ * repeated call passes over the entities that are already erased without writing.
+ */
+public final class Eraser {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(Eraser.class);
+
+    private static final int BATCH_SIZE = 500;
+
+    private final Engine<?> engine;
+
+    public Eraser(Engine<?> engine) {
+        this.engine = engine;
+    }
+
+    /** Erases an entity, and returns whether it exists. */
+    public boolean erase(EntityRef entity) {
+        boolean exists = eraseBatch(List.of(entity)).existing() > 0;
+        if (exists) {
+            cleanUp(entity.tenant());
+            LOG.info("erased entity={}", entity);
+        }
+        return exists;
+    }
+
+    /** Erases all entities of a tenant, and returns the final progress. */
+    public Progress eraseTenant(String tenant, Consumer<? super Progress> watcher) {
+        Platform platform = engine.store().platform();
+        long begun = platform.nanoTime();
+        long total = erasures().count(tenant);
+        long done = 0;
+        List<EntityRef> page = erasures().entities(tenant, Optional.empty(), BATCH_SIZE);
+        while (!page.isEmpty()) {
+            List<EntityRef> erasable =
+                    page.stream().takeWhile(Eraser::isApplicationData).toList();
+            int examined = erasable.isEmpty() ? 1 : eraseBatch(erasable).examined();
+            done += examined;
+            watcher.accept(new Progress(tenant, done, total, Duration.ofNanos(platform.nanoTime() - begun), false));
+            page = erasures().entities(tenant, Optional.of(page.get(examined - 1)), BATCH_SIZE);
+        }
+        if (done > 0) {
+            cleanUp(tenant);
+            LOG.info("erased tenant={} entities={}", tenant, done);
+        }
+        Progress end = new Progress(tenant, done, done, Duration.ofNanos(platform.nanoTime() - begun), true);
+        watcher.accept(end);
+        return end;
+    }
+
+    /** An import that lost its stored position would start again, and bring the erased rows back. */
+    private static boolean isApplicationData(EntityRef entity) {
+        return !entity.type().equals(BaselineImport.TYPE);
+    }
+
+    private Erasures.Batch eraseBatch(List<EntityRef> entities) {
+        Erasures.Batch batch = erasures().erase(entities);
+        if (batch.existing() > 0) {
+            engine.erased();
+        }
+        return batch;
+    }
+
+    private void cleanUp(String tenant) {
+        boolean more;
+        do {
+            more = ErasureMonitor.clearCauses(erasures(), engine.engineConfig().settings());
+        } while (more);
+        erasures().removeEmptyGroups(tenant);
+        engine.changed(); // the node's next survey shows the erasure and the requeue requests
+    }
+
+    private Erasures erasures() {
+        return engine.requireOpen().erasures();
+    }
+}

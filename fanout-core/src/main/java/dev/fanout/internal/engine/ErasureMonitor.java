@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.engine;
+
+import dev.fanout.Settings;
+import dev.fanout.spi.Erasures;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+
+/**
+ * Follows up on erasures in a node: drops the caches when a survey shows a new erasure, and clears the failure causes
+ * that deliveries in flight have stored since. For use by the reconciler only.
+ *
+ * <p>Cached events are dropped at once. A full invalidation also replaces all workers, so it happens at most every
+ * {@value #INTERVALS_BETWEEN_INVALIDATIONS} reconcile intervals: erasing a tenant changes the count in every survey,
+ * and no worker would live long enough to deliver anything.
+ */
+public final class ErasureMonitor {
+
+    private static final int INTERVALS_BETWEEN_INVALIDATIONS = 5;
+    private static final int CAUSES_PER_TRANSACTION = 5_000;
+
+    /** Covers, beyond the handler's own time, the replacement of its worker and the buffering of its failure. */
+    private static final Duration GRACE = Duration.ofMinutes(5);
+
+    private static final Duration LONGEST_HANDLER = Duration.ofDays(365);
+    private static final long UNKNOWN = -1;
+
+    private final Store<?> store;
+    private final Settings settings;
+    private final Runnable dropEvents;
+    private final Runnable invalidateCaches;
+
+    private long known = UNKNOWN;
+    private boolean invalidationDue;
+    private long earliestInvalidation;
+
+    ErasureMonitor(Store<?> store, Settings settings, Runnable dropEvents, Runnable invalidateCaches) {
+        this.store = store;
+        this.settings = settings;
+        this.dropEvents = dropEvents;
+        this.invalidateCaches = invalidateCaches;
+        this.earliestInvalidation = store.platform().nanoTime();
+    }
+
+    /** Clears one batch of failure causes, and returns whether more may remain. */
+    public static boolean clearCauses(Erasures erasures, Settings settings) {
+        Duration handler = settings.handlerTimeout();
+        Duration grace = GRACE.plus(handler.compareTo(LONGEST_HANDLER) < 0 ? handler : LONGEST_HANDLER);
+        return erasures.clearCauses(grace, CAUSES_PER_TRANSACTION) >= CAUSES_PER_TRANSACTION;
+    }
+
+    /** Takes the number of erasures from a survey. */
+    void onSurvey(long erasures) {
+        if (known != UNKNOWN && erasures != known) {
+            dropEvents.run();
+            invalidationDue = true;
+        }
+        known = erasures;
+        if (invalidationDue && store.platform().nanoTime() - earliestInvalidation >= 0) {
+            invalidationDue = false;
+            earliestInvalidation = store.platform().nanoTime()
+                    + settings.reconcileInterval()
+                            .multipliedBy(INTERVALS_BETWEEN_INVALIDATIONS)
+                            .toNanos();
+            invalidateCaches.run();
+        }
+    }
+
+    /** Clears late failure causes. Sends no statement if nothing was ever erased. */
+    void sweep() {
+        if (known > 0) {
+            clearCauses(store.erasures(), settings);
+        }
+    }
+}

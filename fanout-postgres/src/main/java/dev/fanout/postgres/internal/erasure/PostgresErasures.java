@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.erasure;
+
+import dev.fanout.EntityRef;
+import dev.fanout.FanoutException;
+import dev.fanout.postgres.internal.jdbc.ChannelNames;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Erasures;
+import dev.fanout.spi.Limits;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/** Implements {@link Erasures} with the functions of migration V14. */
+public final class PostgresErasures implements Erasures {
+
+    /** A transaction takes no further entity once it has rewritten this many events. */
+    private static final int EVENTS_PER_TRANSACTION = 10_000;
+
+    /** The results of begin-engine.sql and commit-durably.sql. */
+    private static final int OPENING_RESULTS = 3;
+
+    private static final String LOCK_NOT_AVAILABLE = "55P03";
+
+    private final StoreContext storeContext;
+    private final PooledConnectionRunner connectionRunner;
+
+    public PostgresErasures(StoreContext storeContext) {
+        this.storeContext = storeContext;
+        this.connectionRunner = storeContext.connectionRunner();
+    }
+
+    @Override
+    public Batch erase(List<EntityRef> entities) {
+        ChannelNames channels = storeContext.channelNames();
+        String what = "erasing " + entities.get(0);
+        return longTransaction(what, connection -> {
+            try (PreparedStatement statement = prepareDurable(connection, "erasure/erase-entities")) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(entities.stream().map(EntityRef::tenant).toArray(String[]::new))
+                        .add(entities.stream().map(EntityRef::type).toArray(String[]::new))
+                        .add(entities.stream().map(EntityRef::id).toArray(String[]::new))
+                        .add(EVENTS_PER_TRANSACTION)
+                        .add(IntStream.range(0, Limits.LANES)
+                                .mapToObj(channels::appended)
+                                .toArray(String[]::new));
+                return MultiResults.of(statement)
+                        .skip(OPENING_RESULTS)
+                        .all(row -> new Batch(row.getInt(1), row.getInt(2)))
+                        .get(0);
+            } catch (SQLException e) {
+                if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+                    throw new FanoutException(
+                            what + ": an open transaction has held the entity's lock for 30 s; end it and call again."
+                                    + " Do not erase inside a transaction that has appended to the entity",
+                            e);
+                }
+                if (SqlFailures.forbidden(e)) {
+                    throw new FanoutException(
+                            what + ": the role lacks a privilege; connect as the schema's owner or as a member of "
+                                    + storeContext.schema().value() + "_runner (" + SqlFailures.reason(e) + ")",
+                            e);
+                }
+                throw e;
+            }
+        });
+    }
+
+    @Override
+    public long clearCauses(Duration grace, int limit) {
+        return connectionRunner.transaction("clearing the failure causes of erased events", connection -> {
+            try (PreparedStatement statement = prepareDurable(connection, "erasure/clear-erased-causes")) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(EventRowMapper.micros(grace))
+                        .add(limit);
+                return MultiResults.of(statement).skip(OPENING_RESULTS).number();
+            }
+        });
+    }
+
+    @Override
+    public void removeEmptyGroups(String tenant) {
+        longTransaction("removing empty rollup groups", connection -> {
+            try (PreparedStatement statement = prepareDurable(connection, "erasure/remove-empty-groups")) {
+                Parameters.of(statement).add(storeContext.idleTimeout()).add(tenant);
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public long count(String tenant) {
+        return connectionRunner.withLongTimeout("counting a tenant's entities", connection -> {
+            String sql = storeContext.statements().get("erasure/count-tenant-entities");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(tenant);
+                return MultiResults.of(statement).number();
+            }
+        });
+    }
+
+    @Override
+    public List<EntityRef> entities(String tenant, Optional<EntityRef> after, int limit) {
+        return connectionRunner.autocommit("listing a tenant's entities", connection -> {
+            String sql = storeContext.statements().chain("jdbc/plan-by-index", "erasure/list-tenant-entities");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(tenant)
+                        .add(after.map(EntityRef::type).orElse(""))
+                        .add(after.map(EntityRef::id).orElse(""))
+                        .add(limit);
+                return MultiResults.of(statement)
+                        .skip(1)
+                        .all(row -> new EntityRef(tenant, row.getString(1), row.getString(2)));
+            }
+        });
+    }
+
+    private PreparedStatement prepareDurable(Connection connection, String name) throws SQLException {
+        return connection.prepareStatement(
+                storeContext.statements().chain("jdbc/begin-engine", "jdbc/commit-durably", name));
+    }
+
+    /** Runs a transaction that may outlast the engine's network timeout, because it waits for a lock or scans a table. */
+    private <R> R longTransaction(String what, PooledConnectionRunner.Step<R, RuntimeException> step) {
+        return connectionRunner.withLongTimeout(what, connection -> {
+            connection.setAutoCommit(false);
+            try {
+                R result = step.on(connection);
+                connection.commit();
+                return result;
+            } catch (SQLException | RuntimeException e) {
+                try {
+                    connection.rollback();
+                } catch (SQLException alsoThis) {
+                    e.addSuppressed(alsoThis);
+                }
+                throw e;
+            }
+        });
+    }
+}

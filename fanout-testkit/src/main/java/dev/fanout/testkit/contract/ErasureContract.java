@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import dev.fanout.Entity;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.InstanceSpec;
+import dev.fanout.ParkedEntity;
+import dev.fanout.Queue;
+import dev.fanout.Status;
+import dev.fanout.spi.Blocks;
+import dev.fanout.spi.Blocks.Block;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Claims.Dead;
+import dev.fanout.spi.Claims.Holding;
+import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Aside;
+import dev.fanout.spi.Cursors.Blocked;
+import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.spi.Cursors.Cursor;
+import dev.fanout.spi.Cursors.Parking;
+import dev.fanout.spi.Distances.Failed;
+import dev.fanout.spi.Erasures;
+import dev.fanout.spi.Erasures.Batch;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Parked.Request;
+import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.Queues.Behind;
+import dev.fanout.spi.Queues.Enqueued;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code Erasures}. The log contains versions 1 to 3 of the entities a, b and c. */
+abstract class ErasureContract<T> extends QueueFixture<T> {
+
+    private static final EntityRef A = AppendBuilder.asset("a");
+    private static final Duration GRACE = Duration.ofHours(1);
+
+    private Erasures erasures;
+
+    @BeforeEach
+    void requireSupport() {
+        try {
+            erasures = store.erasures();
+        } catch (UnsupportedOperationException older) {
+            erasures = abort("the store does not implement erasure");
+        }
+    }
+
+    @Test
+    void events_become_tombstones_in_place_and_one_more_goes_to_each_stream_that_the_entity_reached() throws Exception {
+        appended(AppendBuilder.to("a").state("{\"mail\": 1}").event("{\"mail\": 1}", route(audit())));
+        List<LogRecord> before = read(assets(0));
+
+        assertThat(erasures.erase(List.of(A))).isEqualTo(new Batch(1, 1));
+
+        assertThat(find("a").map(Entity::version)).contains(5L);
+        assertThat(find("a").flatMap(Entity::state)).isEmpty();
+        for (long version = 1; version <= 5; version++) {
+            Event event = store.log().event(A, version).orElseThrow();
+            assertThat(event.erased()).isTrue();
+            assertThat(event.type()).isEqualTo("asset.deleted");
+            assertThat(event.payload().json()).isEqualTo("null");
+            assertThat(event.headers()).isEqualTo(Map.of(Erasures.HEADER, "true"));
+        }
+        List<LogRecord> after = read(assets(0));
+        assertThat(after.get(0).event().id()).isEqualTo(before.get(0).event().id());
+        assertThat(after)
+                .filteredOn(record -> !record.event().erased())
+                .hasSize(6)
+                .isSubsetOf(before);
+        assertThat(waiting())
+                .as("version 4 on one stream, and version 5 on both")
+                .isEqualTo(3);
+    }
+
+    @Test
+    void erasing_again_changes_nothing_until_the_entity_has_new_events() throws Exception {
+        erasures.erase(List.of(A));
+        assertThat(erasures.erase(List.of(A))).isEqualTo(new Batch(1, 1));
+        assertThat(erasures.erase(List.of(AppendBuilder.asset("unknown")))).isEqualTo(new Batch(1, 0));
+        assertThat(store.leases().survey().incarnation().erasures()).isOne();
+
+        assertThat(appended(AppendBuilder.to("a").key("k").event())).containsExactly(written(5));
+        erasures.erase(List.of(A));
+
+        assertThat(store.log().event(A, 5).map(Event::erased)).contains(true);
+        assertThat(appended(AppendBuilder.to("a").key("k").event()))
+                .as("the key is gone")
+                .containsExactly(written(7));
+    }
+
+    @Test
+    void an_append_that_holds_the_lock_is_erased_too() throws Exception {
+        T tx = harness.begin();
+        append(tx, AppendBuilder.to("a").event("{\"mail\": 1}"));
+        Future<Batch> erasing = inBackground(() -> erasures.erase(List.of(A)));
+        harness.commit(tx);
+        await(erasing);
+
+        assertThat(store.log().event(A, 4).map(Event::erased)).contains(true);
+        assertThat(find("a").map(Entity::version)).contains(5L);
+    }
+
+    @Test
+    void a_batch_ends_before_a_second_entity_that_is_locked() throws Exception {
+        T tx = harness.begin();
+        append(tx, AppendBuilder.to("b").event());
+
+        assertThat(erasures.erase(List.of(A, AppendBuilder.asset("b")))).isEqualTo(new Batch(1, 1));
+        harness.rollback(tx);
+    }
+
+    @Test
+    void a_stream_that_only_pruned_events_reached_gets_the_tombstone() throws Exception {
+        appended(AppendBuilder.to("a").event());
+        store.retention()
+                .remove(take("retention"), assets(0), 0, store.retention().now().plus(GRACE), 100);
+        store.history().prune(store.retention().now().plus(GRACE), 0, 100);
+        assertThat(store.log().event(A, 3)).isEmpty();
+
+        erasures.erase(List.of(A));
+
+        assertThat(waiting()).isOne();
+    }
+
+    @Test
+    void a_scan_for_queue_items_notices_an_erasure() {
+        claims.lines(QUEUE, 0, 10);
+        long before = claims.generation();
+        erasures.erase(List.of(A));
+        claims.lines(QUEUE, 0, 10);
+
+        assertThat(claims.generation()).isGreaterThan(before);
+    }
+
+    @Test
+    void causes_that_are_stored_after_the_erasure_are_cleared_and_parked_entities_released() {
+        long instanceNo =
+                registerAndEnqueue(InstanceSpec.of("actor"), read(assets(0)).subList(0, 2));
+        LogRecord ofA = read(assets(0)).get(0);
+        LogRecord ofB = read(assets(0)).get(1);
+        erasures.erase(List.of(A));
+        park(ofA, ofB);
+        for (int i = 0; i < 2; i++) {
+            List<Claim> claimed = claim(instanceNo, 1);
+            claims.hold(claimed, new Holding(false, Duration.ZERO, true, 0, "mail"));
+        }
+        enqueue(new Enqueued(
+                List.of(),
+                List.of(new Behind(instanceNo, 0, Queue.State.FAILING, 0, 1, "mail")),
+                Set.of(),
+                new Blocks.Changes(
+                        List.of(new Block(instanceNo, ofA.entityNo(), 3, true, "mail")),
+                        items(instanceNo, List.of(read(assets(0)).get(3))),
+                        List.of()),
+                Map.of()));
+        store.distances().failed(List.of(new Failed(child("search").no(), 0, "mail")));
+
+        assertThat(erasures.clearCauses(GRACE, 10)).isEqualTo(3);
+
+        assertThat(store.parked().list(child("search"), 10))
+                .extracting(ParkedEntity::cause)
+                .containsExactlyInAnyOrder(Erasures.CAUSE, "mail");
+        assertThat(store.parked().requests(child("search"), 0, 10))
+                .extracting(Request::entityNo, Request::wish)
+                .containsExactly(tuple(ofA.entityNo(), Wish.REQUEUE));
+        assertThat(claims.dead(List.of(instanceNo), 10))
+                .extracting(Dead::cause)
+                .containsExactlyInAnyOrder(Erasures.CAUSE, "mail");
+        assertThat(store.queues().blocks().of(QUEUE, 0))
+                .containsExactly(new Block(instanceNo, ofA.entityNo(), 3, false, Erasures.CAUSE));
+        assertThat(store.queues().list(QUEUE, TENANT, 10))
+                .extracting(Queue.Instance::cause)
+                .containsExactly(Erasures.CAUSE);
+        assertThat(storedFailures()).containsExactly(Erasures.CAUSE);
+        assertThat(erasures.clearCauses(GRACE, 10)).isZero();
+    }
+
+    @Test
+    void the_last_failures_of_children_are_kept_again_after_the_grace_period() {
+        erasures.erase(List.of(A));
+        erasures.clearCauses(Duration.ZERO, 10);
+        store.distances().failed(List.of(new Failed(child("search").no(), 0, "down")));
+
+        erasures.clearCauses(Duration.ZERO, 10);
+
+        assertThat(storedFailures()).containsExactly("down");
+    }
+
+    @Test
+    void a_tenants_entities_are_counted_and_listed_in_pages() throws Exception {
+        appended(AppendBuilder.to(new EntityRef("other", "asset", "a")).event());
+
+        assertThat(erasures.count(TENANT)).isEqualTo(3);
+        assertThat(erasures.entities(TENANT, Optional.empty(), 2)).containsExactly(A, AppendBuilder.asset("b"));
+        assertThat(erasures.entities(TENANT, Optional.of(AppendBuilder.asset("b")), 2))
+                .containsExactly(AppendBuilder.asset("c"));
+    }
+
+    private List<String> storedFailures() {
+        return store.distances().read().places().stream()
+                .flatMap(place -> place.failure().stream())
+                .map(Status.Failure::cause)
+                .toList();
+    }
+
+    private void park(LogRecord... records) {
+        Parking parking = new Parking(
+                Stream.of(records)
+                        .map(record ->
+                                new Blocked(record.entityNo(), record.event().version(), "mail", 3, 0))
+                        .toList(),
+                Stream.of(records).map(Aside::of).toList(),
+                List.of());
+        Cursor to = Cursor.START.next(records.length, new Counts(0, 0, 0, 0, records.length, 0, 0));
+        store.cursors()
+                .advance(new Advance(
+                        take("child/search/0"),
+                        child("search"),
+                        0,
+                        Cursor.START,
+                        to,
+                        Map.of(),
+                        Map.of(),
+                        parking,
+                        List.of(),
+                        Optional.empty()));
+    }
+}

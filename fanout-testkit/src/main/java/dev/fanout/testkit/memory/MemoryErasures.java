@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.memory;
+
+import dev.fanout.EntityRef;
+import dev.fanout.spi.Appends.EntityAppend;
+import dev.fanout.spi.Appends.NewEvent;
+import dev.fanout.spi.Appends.Route;
+import dev.fanout.spi.Blocks.Block;
+import dev.fanout.spi.Erasures;
+import dev.fanout.spi.Platform;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+
+/** Implements {@link Erasures} in memory, with one entity per transaction. */
+final class MemoryErasures implements Erasures {
+
+    private static final String STARVED = "starved: ";
+    private static final Pattern DRILL_FINDINGS = Pattern.compile("[0-9,]+ of [0-9,]+ entities differ");
+
+    private final MemoryDatabase database;
+    private final NodeConnection nodeConnection;
+    private final MemoryAppends appends;
+    private final Platform platform;
+
+    MemoryErasures(MemoryDatabase database, NodeConnection nodeConnection, MemoryAppends appends, Platform platform) {
+        this.database = database;
+        this.nodeConnection = nodeConnection;
+        this.appends = appends;
+        this.platform = platform;
+    }
+
+    @Override
+    public Batch erase(List<EntityRef> entities) {
+        try (MemoryTransaction tx = nodeConnection.read(database::begin)) {
+            return nodeConnection.read(() -> new Batch(1, erase(tx, entities.get(0)) ? 1 : 0));
+        }
+    }
+
+    private boolean erase(MemoryTransaction tx, EntityRef entity) {
+        if (database.entities.row(entity).isEmpty()) {
+            return false;
+        }
+        database.transactions.lock(tx, entity);
+        EntityTable.EntityRow row = database.entities.row(entity).orElseThrow();
+        if (database.erasures.version(row.no()) < row.version()) {
+            NewEvent tombstone = tombstone(new UUID(platform.random(), platform.random()), entity, routes(entity));
+            OptionalLong any = OptionalLong.empty();
+            appends.append(
+                    tx,
+                    List.of(new EntityAppend(
+                            entity, any, any, Optional.empty(), List.of(tombstone), Optional.empty())));
+            tx.commit(true, () -> {
+                database.entities.rewrite(entity, event -> tombstone(event.id(), entity, event.routes()));
+                database.erasures.add(row.no(), entity.tenant(), row.version() + 1, database.clock.instant());
+            });
+        }
+        return true;
+    }
+
+    private static NewEvent tombstone(UUID id, EntityRef entity, List<Route> routes) {
+        return new NewEvent(id, entity.type() + ".deleted", "null", Map.of(HEADER, "true"), true, routes);
+    }
+
+    private List<Route> routes(EntityRef entity) {
+        return database.entities.routes(entity).stream()
+                .filter(route -> database.layout.stream(route.stream()).isPresent())
+                .toList();
+    }
+
+    @Override
+    public long clearCauses(Duration grace, int limit) {
+        return nodeConnection.write(() -> {
+            ErasureTable erasures = database.erasures;
+            long changed = releaseBlocks(limit)
+                    + database.parked.requeueErased(erasures, grace, limit)
+                    + database.claims.clearErasedCauses(erasures, limit);
+            Set<String> tenants = erasures.tenantsToClear(grace);
+            if (!tenants.isEmpty()) {
+                clearUnattributedCauses(tenants, database.clock.instant());
+            }
+            return changed;
+        });
+    }
+
+    private long releaseBlocks(int limit) {
+        BlockTable blocks = database.queues.blocks;
+        List<BlockTable.BlockRow> stale = blocks.rows()
+                .filter(row -> row.block().parked() || !row.block().cause().equals(CAUSE))
+                .filter(row -> database.erasures.version(row.block().entityNo())
+                        >= (row.events().isEmpty() ? 1 : row.events().firstKey()))
+                .limit(limit)
+                .toList();
+        for (BlockTable.BlockRow row : stale) {
+            Block was = row.block();
+            blocks.put(
+                    new Block(was.instance(), was.entityNo(), was.attempts(), false, CAUSE),
+                    row.partition(),
+                    row.triedAt());
+            database.queues.unparked(was.instance(), 0);
+        }
+        return stale.size();
+    }
+
+    private void clearUnattributedCauses(Set<String> tenants, Instant now) {
+        UnaryOperator<String> ofChild = cause -> cause.startsWith(STARVED) ? STARVED + CAUSE : CAUSE;
+        database.progress.replaceCauses(ofChild);
+        database.queues.replaceCauses(tenants, CAUSE);
+        database.rebuilds.replaceCauses(cause -> DRILL_FINDINGS.matcher(cause).lookingAt() ? cause : CAUSE);
+        database.erasures.cleared(now);
+    }
+
+    @Override
+    public long count(String tenant) {
+        return nodeConnection.read(() -> database.entities.ofTenant(tenant).count());
+    }
+
+    @Override
+    public List<EntityRef> entities(String tenant, Optional<EntityRef> after, int limit) {
+        return nodeConnection.read(() -> database.entities
+                .ofTenant(tenant)
+                .filter(entity -> after.isEmpty() || entity.compareTo(after.get()) > 0)
+                .sorted()
+                .limit(limit)
+                .toList());
+    }
+}
