@@ -43,6 +43,7 @@ public final class ChildSpec<T> {
     private int concurrency = 1;
     private boolean latestOnly;
     private @Nullable String origin;
+    private @Nullable String renamedFrom;
 
     private ChildSpec(String name) {
         this.name = name;
@@ -62,6 +63,7 @@ public final class ChildSpec<T> {
         this.concurrency = other.concurrency;
         this.latestOnly = other.latestOnly;
         this.origin = other.origin;
+        this.renamedFrom = other.renamedFrom;
     }
 
     /**
@@ -267,6 +269,36 @@ public final class ChildSpec<T> {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.latestOnly = true;
         return copy;
+    }
+
+    /**
+     * Renames the child that is stored under another name. The first process that starts with this declaration renames
+     * it, as {@link Children#rename} does. If neither name is stored, the child is attached as usual.
+     *
+     * <p>Processes that still declare the former name start normally, but no longer run the child. The declaration can
+     * stay in the code. A {@code Rollup} stores its rows under its own name, which must not change with the child's.
+     *
+     * @param formerName the child's previous name
+     * @return the declaration
+     * @throws IllegalArgumentException if the name is invalid or the child's own, or a former name is already set
+     */
+    public ChildSpec<T> renamedFrom(String formerName) {
+        if (Names.check("child", formerName).equals(name)) {
+            throw new IllegalArgumentException(
+                    "child " + name + " is renamed from its own name; give its previous name, or remove renamedFrom");
+        }
+        if (renamedFrom != null) {
+            throw new IllegalArgumentException("child " + name + " is already renamed from '" + renamedFrom
+                    + "'; give only the name that it had last");
+        }
+        ChildSpec<T> copy = new ChildSpec<>(this);
+        copy.renamedFrom = formerName;
+        return copy;
+    }
+
+    /** {@return the child's previous name, or null if none is declared} */
+    public @Nullable String renamedFrom() {
+        return renamedFrom;
     }
 
     /**

@@ -72,7 +72,8 @@ public interface Children<T> {
     /**
      * Attaches a child that need not have been declared when the engine was built. Only this process and others that
      * declare the child can run it. If the child is already attached, the declaration must match the stored stream,
-     * kind, delay and filter.
+     * target, delay and filter; a projection may change its kind. {@link ChildSpec#renamedFrom(String)} applies as it
+     * does at startup.
      *
      * @param child the child's declaration
      * @return false if the child was already attached; this process can now run it in either case
@@ -92,6 +93,26 @@ public interface Children<T> {
      * @throws UnknownChildException if there is no such child
      */
     boolean detach(String child);
+
+    /**
+     * Renames a child on all nodes. It keeps its cursors, gates, parked entities, queue instances, generation and
+     * rebuild, and stays paused or detached if it was. From then on only processes that declare the new name run it.
+     * They take over each partition when its previous owner's last call has returned. Events applied since the last
+     * checkpoint are delivered again, except to a transactional projection, queue or stream.
+     *
+     * <p>The former name stays reserved, so that a process that still declares it does not attach a second child.
+     * {@link #detach} with the former name releases it.
+     *
+     * @param child the child's current name
+     * @param newName its new name; a detached child of that name is replaced
+     * @return false if the child was already renamed to this name
+     * @throws IllegalArgumentException if the new name is invalid or equals the current one
+     * @throws UnknownChildException if there is no such child
+     * @throws StartRefusedException if the new name is in use
+     */
+    default boolean rename(String child, String newName) {
+        throw new UnsupportedOperationException("this implementation cannot rename children");
+    }
 
     /**
      * Pauses a child. Pausing does not extend the stream's retention.

@@ -63,22 +63,37 @@ public interface Attachments {
 
     /**
      * Attaches a new or detached child under a new attachment number and the given epoch. Each partition starts at the
-     * end or the beginning of its log, as read by a single statement.
+     * end or the beginning of its log, as read by a single statement. First applies a declared rename. If the child is
+     * attached as another kind of projection, only its kind changes.
      *
      * @param child the child; its delay is stored with it
-     * @return false if the child is already attached, in which case nothing changes
-     * @throws dev.fanout.StartRefusedException if the child is attached with a different stream, kind, delay or filter,
-     *     or if the stream is not stored, has too many children or has too short a retention
+     * @return false if the child is already attached
+     * @throws dev.fanout.StartRefusedException if the child is attached with a different stream, target, delay or
+     *     filter, if its name is another child's former name, or if the stream is not stored, has too many children or has too short a retention
      */
     boolean attach(Declaration.Child child);
 
     /**
      * Detaches a child. Cancels its rebuild and the rebuilds of all children downstream of it (see {@link Upstream}).
+     * Given a former name, releases it: it becomes the name of an ordinary detached child.
      *
      * @param child the child's name
      * @return false if the child was not attached
      */
     boolean detach(String child);
+
+    /**
+     * Renames a child with its generations, rebuild and queue, and records its former name. Keeps the attachment numbers
+     * and epochs. Increments the fencing tokens of the leases under the former name, without freeing them.
+     *
+     * @param child the child's current name
+     * @param newName its new name
+     * @return false if no child has the current name, in which case nothing changes
+     * @throws dev.fanout.StartRefusedException if the new name is in use (see {@link DeclarationChanges#checkNewName})
+     */
+    default boolean rename(String child, String newName) {
+        throw new UnsupportedOperationException("this store cannot rename children");
+    }
 
     /**
      * Pauses a child's cursors, or resumes them from their current positions.

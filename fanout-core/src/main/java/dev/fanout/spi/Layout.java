@@ -73,7 +73,7 @@ public record Layout(
      *
      * @param no the stream number in the store
      * @param name the stream's name
-     * @param entityTypes the entity types routed to the stream
+     * @param entityTypes the entity types that any process has declared for the stream
      * @param partitions the number of partitions, including sealed ones
      * @param lane the lane (outbox shard) that publishes the stream
      * @param partitioner how entities are assigned to partitions
@@ -198,6 +198,9 @@ public record Layout(
      * @param delay the minimum age of a record before delivery
      * @param target the number of the stream that the child publishes to; empty for a projection
      * @param generation the generation of the child's store that this attachment writes to; 0 for the first
+     * @param kindChanged whether the projection's kind changed while it was attached, so that a process that declares
+     *     any kind of projection may run it
+     * @param formerNames the names that the child had before it was renamed, and that stay reserved
      */
     public record Attachment(
             int no,
@@ -208,9 +211,42 @@ public record Layout(
             boolean paused,
             Duration delay,
             OptionalInt target,
-            int generation) {
+            int generation,
+            boolean kindChanged,
+            Set<String> formerNames) {
 
         private static final String COPY = "@";
+
+        /** Copies the set. */
+        public Attachment {
+            formerNames = Set.copyOf(formerNames);
+        }
+
+        /**
+         * Creates an attachment whose kind and name have never changed.
+         *
+         * @param no the attachment number in the store, never reused
+         * @param child the child's name
+         * @param kind the declared kind
+         * @param stream the number of the stream that the child subscribes to
+         * @param epoch the unique id of this attachment
+         * @param paused whether the child is paused
+         * @param delay the minimum age of a record before delivery
+         * @param target the number of the stream that the child publishes to; empty for a projection
+         * @param generation the generation of the child's store that this attachment writes to
+         */
+        public Attachment(
+                int no,
+                String child,
+                String kind,
+                int stream,
+                String epoch,
+                boolean paused,
+                Duration delay,
+                OptionalInt target,
+                int generation) {
+            this(no, child, kind, stream, epoch, paused, delay, target, generation, false, Set.of());
+        }
 
         /**
          * Returns the name of the attachment that builds a new generation while the child keeps running. No child can
@@ -390,6 +426,18 @@ public record Layout(
      */
     public Optional<Attachment> attachment(String child) {
         return attachments.stream().filter(a -> a.child().equals(child)).findFirst();
+    }
+
+    /**
+     * Finds the attachment of a child that was renamed.
+     *
+     * @param formerName a name that the child had before
+     * @return the attachment, or empty if no attached child had that name
+     */
+    public Optional<Attachment> renamedFrom(String formerName) {
+        return attachments.stream()
+                .filter(a -> a.formerNames().contains(formerName))
+                .findFirst();
     }
 
     /**

@@ -49,7 +49,10 @@ final class StreamLinks {
                     throw new StartRefusedException("stream '" + target.name() + "' is stored as a child of stream '"
                             + stream(other) + "' (by child '" + other.child() + "') and declared as one of '"
                             + child.stream()
-                            + "' (by child '" + child.name() + "'): an entity must reach it by one way only");
+                            + "' (by child '" + child.name()
+                            + "'): an entity must reach it by one way only. Declare renamedFrom(\""
+                            + other.child() + "\") if it is the same child, or first call children().detach(\""
+                            + other.child() + "\")");
                 });
         if (!target.entityTypes().isEmpty()) {
             throw new StartRefusedException("stream '" + target.name() + "' is stored with entities "

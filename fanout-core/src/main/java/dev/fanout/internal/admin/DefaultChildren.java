@@ -17,6 +17,7 @@ import dev.fanout.internal.topology.StreamTreeValidator;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Attachments.Stored;
+import dev.fanout.spi.DeclarationChanges;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Parked.Wish;
@@ -62,7 +63,8 @@ public final class DefaultChildren<T> implements Children<T> {
         ChildValidator.check(child, engine.engineConfig().streams());
         StreamTreeValidator.check(Stream.concat(
                         engine.childRegistry().all().stream()
-                                .filter(known -> !known.name().equals(child.name())),
+                                .filter(known -> !known.name().equals(child.name())
+                                        && !known.name().equals(child.renamedFrom())),
                         Stream.of(child))
                 .toList());
         engine.engineConfig().childFilter(child);
@@ -75,10 +77,33 @@ public final class DefaultChildren<T> implements Children<T> {
 
     @Override
     public boolean detach(String child) {
-        declared(child);
+        if (currentName(child).isEmpty()) {
+            declared(child);
+        }
         boolean changed = attachments().detach(child);
         engine.changed();
         return changed;
+    }
+
+    @Override
+    public boolean rename(String child, String newName) {
+        String valid =
+                ChildSpec.named(Objects.requireNonNull(newName, "newName")).name();
+        if (valid.equals(child)) {
+            throw new IllegalArgumentException("child " + child + " already has that name; give another");
+        }
+        if (currentName(child).equals(Optional.of(valid))) {
+            return false;
+        }
+        declared(child);
+        boolean changed = attachments().rename(child, valid);
+        engine.changed();
+        return changed;
+    }
+
+    private Optional<String> currentName(String formerName) {
+        return DeclarationChanges.currentName(
+                Objects.requireNonNull(formerName, "child"), attachments().all());
     }
 
     @Override
@@ -201,7 +226,12 @@ public final class DefaultChildren<T> implements Children<T> {
         return all.stream()
                 .filter(stored -> stored.attachment().child().equals(child))
                 .findFirst()
-                .orElseThrow(() -> unknown(child, all, "in the store: check the name"));
+                .orElseThrow(() -> unknown(
+                        child,
+                        all,
+                        DeclarationChanges.currentName(child, all)
+                                .map(current -> "any more: it was renamed to '" + current + "'")
+                                .orElse("in the store: check the name")));
     }
 
     private void declared(String child) {

@@ -24,15 +24,13 @@ import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Queues.Registration;
-import dev.fanout.spi.Store;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
+import java.util.OptionalInt;
 
 /** Implements {@link Queue} on an engine's store. */
 public final class DefaultQueue implements Queue {
@@ -70,7 +68,9 @@ public final class DefaultQueue implements Queue {
             last.put(List.of(spec.tenant(), spec.id()), registration(spec));
         }
         engine.nodeCapabilities().check(name, instances, engine.requireOpen().leases(), engine.isRunning());
-        return queues().register(name, List.copyOf(last.values())).orElseThrow(this::unknown);
+        List<Registration> registrations = List.copyOf(last.values());
+        OptionalInt added = queues().register(name, registrations);
+        return (added.isPresent() ? added : queues().register(currentName(), registrations)).orElseThrow(this::unknown);
     }
 
     private Registration registration(InstanceSpec spec) {
@@ -86,19 +86,18 @@ public final class DefaultQueue implements Queue {
     public boolean remove(String tenant, String id) {
         InstanceSpec named = named(tenant, id);
         boolean removed = queues().remove(name, named.tenant(), named.id());
-        if (!removed) {
-            requireKnown();
+        if (removed) {
+            return true;
         }
-        return removed;
+        String current = currentName();
+        return !current.equals(name) && queues().remove(current, named.tenant(), named.id());
     }
 
     @Override
     public List<Instance> instances(String tenant, int limit) {
         List<Instance> found = queues().list(name, EntityRef.checkTenant(tenant), checkLimit(limit));
-        if (found.isEmpty()) {
-            requireKnown();
-        }
-        return found;
+        String current = found.isEmpty() ? currentName() : name;
+        return current.equals(name) ? found : queues().list(current, tenant, limit);
     }
 
     @Override
@@ -208,18 +207,19 @@ public final class DefaultQueue implements Queue {
     @Override
     public Consumer consume(ConsumerSpec spec) {
         Objects.requireNonNull(spec, "spec");
+        String current = name;
         try {
             itemClaimer();
-            checkKnown(List.of());
+            current = currentName();
         } catch (StoreUnavailableException down) {
             // Like the engine, the consumer waits without blocking the application. The name is not verified later.
             LOG.info("queue={} the database can't be reached; the consumer begins when it can", name);
         }
         return engine.consumerManager()
                 .consume(
-                        name,
+                        current,
                         itemUpcaster.consumer(DeliveryInterceptorDecorator.consumer(
-                                engine.engineConfig().interceptorChain(), name, spec)));
+                                engine.engineConfig().interceptorChain(), current, spec)));
     }
 
     @Override
@@ -270,9 +270,22 @@ public final class DefaultQueue implements Queue {
 
     /** Throws if no such queue exists. An empty result may mean a wrong name. */
     private void requireKnown() {
-        if (queuesWith(any -> true).noneMatch(name::equals)) {
-            throw unknown();
+        String current = currentName();
+        if (!current.equals(name)) {
+            throw new UnknownChildException(name, names(), "any more: it was renamed to '" + current + "'");
         }
+    }
+
+    /** Follows a rename, so that a process of the previous release still starts. Throws if no such queue exists. */
+    private String currentName() {
+        return engine.requireOpen().attachments().all().stream()
+                .map(Attachments.Stored::attachment)
+                .filter(child -> child.kind().equals(Kind.QUEUE.name()))
+                .filter(child ->
+                        child.child().equals(name) || child.formerNames().contains(name))
+                .findFirst()
+                .orElseThrow(this::unknown)
+                .child();
     }
 
     private UnknownChildException unknown() {
@@ -281,14 +294,10 @@ public final class DefaultQueue implements Queue {
     }
 
     private List<String> names() {
-        return queuesWith(state -> state != Attachments.State.DETACHED).toList();
-    }
-
-    /** A detached queue may still have items to consume. */
-    private Stream<String> queuesWith(Predicate<Attachments.State> state) {
-        Store<?> store = engine.requireOpen();
-        return store.attachments().all().stream()
-                .filter(child -> child.attachment().kind().equals(Kind.QUEUE.name()) && state.test(child.state()))
-                .map(child -> child.attachment().child());
+        return engine.requireOpen().attachments().all().stream()
+                .filter(child -> child.attachment().kind().equals(Kind.QUEUE.name())
+                        && child.state() != Attachments.State.DETACHED)
+                .map(child -> child.attachment().child())
+                .toList();
     }
 }

@@ -8,6 +8,7 @@ import dev.fanout.Event;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.spi.Appends.Route;
+import dev.fanout.spi.DeclarationChanges;
 import dev.fanout.spi.Layout;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -69,14 +70,15 @@ public final class AppendRoutingTable {
     /**
      * Rebuilds the routes for a changed layout, without validation. An append to a stream that has since been deleted
      * still succeeds, and its events go only to the history. A stream that another process has recreated under the same
-     * name is used with its stored settings.
+     * name is used with its stored partitions and lane.
      */
     public static AppendRoutingTable refresh(List<StreamSpec> declared, Layout layout) {
         AppendRoutingTable routingTable = new AppendRoutingTable(layout);
         declared.forEach(routingTable::add);
         declared.stream()
                 .flatMap(spec -> spec.entityTypes().stream())
-                .forEach(type -> routingTable.byType.computeIfAbsent(type, routingTable::streamsForType));
+                .forEach(type ->
+                        routingTable.byType.computeIfAbsent(type, key -> routingTable.streamsForType(key, declared)));
         return routingTable;
     }
 
@@ -97,9 +99,17 @@ public final class AppendRoutingTable {
         return Set.copyOf(deleted);
     }
 
-    private TargetStreams streamsForType(String type) {
+    /**
+     * Routes by this process's declarations. The stored types also include those that only other releases declare, and
+     * a restore can lose some.
+     */
+    private TargetStreams streamsForType(String type, List<StreamSpec> declared) {
+        Set<String> names = declared.stream()
+                .filter(spec -> spec.entityTypes().contains(type))
+                .map(StreamSpec::name)
+                .collect(Collectors.toSet());
         return TargetStreams.of(byName.values().stream()
-                .filter(stream -> stream.entityTypes().contains(type))
+                .filter(stream -> names.contains(stream.name()) && !parents.containsKey(stream.name()))
                 .toList());
     }
 
@@ -190,12 +200,13 @@ public final class AppendRoutingTable {
                                 "stream '" + spec.name()
                                         + "' is not stored yet: let one process that declares it reach the database with write access"));
         stored.checkPartitions(spec.partitions());
-        if (stored.partitioner() != spec.partitioner() || !stored.entityTypes().equals(spec.entityTypes())) {
-            throw new StartRefusedException("stream '" + spec.name() + "' is stored with " + stored.partitions()
-                    + " partitions by " + stored.partitioner() + " for " + new TreeSet<>(stored.entityTypes())
-                    + ", declared with " + spec.partitions() + " by " + spec.partitioner() + " for "
-                    + new TreeSet<>(spec.entityTypes())
-                    + ": stored settings win; declare the same, or a stream of another name");
+        if (stored.partitioner() != spec.partitioner()) {
+            DeclarationChanges.checkStream(spec, stored, layout);
+        }
+        if (!stored.entityTypes().containsAll(spec.entityTypes())) {
+            throw new StartRefusedException("stream '" + spec.name() + "' is declared with entities "
+                    + new TreeSet<>(spec.entityTypes()) + ", but only " + new TreeSet<>(stored.entityTypes())
+                    + " are stored yet: let one process that declares them reach the database with write access");
         }
     }
 }

@@ -82,7 +82,9 @@ public final class AppliedProbe {
     }
 
     private Optional<Gate> gate(Link link, Layout layout) {
-        return layout.attachment(link.child()).map(attachment -> store.cursors().gate(attachment, entity));
+        return layout.attachment(link.child())
+                .or(() -> layout.renamedFrom(link.child()))
+                .map(attachment -> store.cursors().gate(attachment, entity));
     }
 
     /**

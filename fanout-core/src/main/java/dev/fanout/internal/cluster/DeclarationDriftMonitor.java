@@ -33,9 +33,7 @@ public final class DeclarationDriftMonitor {
         detached.removeAll(attached);
         for (String child : new TreeSet<>(known)) {
             if (knownBefore.contains(child) && !attached.contains(child) && detached.add(child)) {
-                LOG.warn(
-                        "child={} is declared here, and detached: it stays detached until children().attach(..) is called",
-                        child);
+                warnNotAttached(child, layout);
             }
         }
         knownBefore = known;
@@ -46,5 +44,21 @@ public final class DeclarationDriftMonitor {
                     attached);
         }
         unknown = attached;
+    }
+
+    private static void warnNotAttached(String child, Layout layout) {
+        layout.renamedFrom(child)
+                .map(Layout.Attachment::child)
+                .ifPresentOrElse(
+                        current -> LOG.warn(
+                                "child={} was renamed to {}, and is left to processes that declare that name; after a"
+                                        + " rollback, call children().rename(\"{}\", \"{}\")",
+                                child,
+                                current,
+                                current,
+                                child),
+                        () -> LOG.warn(
+                                "child={} is declared here, and detached: it stays detached until children().attach(..) is called",
+                                child));
     }
 }

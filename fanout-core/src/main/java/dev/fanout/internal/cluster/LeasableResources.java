@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * Lists the resources that this node can lease under one layout: each lane, retention, and the partitions and the
@@ -79,7 +81,27 @@ public final class LeasableResources<T> {
 
     private void add(Resource<T> resource, Set<String> needs, Set<String> prefers) {
         resources.put(resource.name(), resource);
-        all.put(resource.name(), new Job(needs, prefers, resource));
+        all.put(resource.name(), new Job(needs, prefers, resource, formerLeases(resource)));
+    }
+
+    /** Returns the leases under which a worker may still run the resource, because its child was renamed. */
+    private Set<String> formerLeases(Resource<T> resource) {
+        if (resource instanceof Resource.PartitionResource<T> partition) {
+            String child = partition.spec().name();
+            String generation = partition.attachment().child().substring(child.length());
+            int no = partition.partition().partition();
+            return formerNames(child, former -> Resource.PartitionResource.name(former + generation, no));
+        }
+        return resource instanceof Resource.RebuildResource<T> rebuild
+                ? formerNames(rebuild.spec().name(), former -> Resource.RebuildResource.name(former))
+                : Set.of();
+    }
+
+    private Set<String> formerNames(String child, UnaryOperator<String> toLease) {
+        return layout.attachment(child).stream()
+                .flatMap(attachment -> attachment.formerNames().stream())
+                .map(toLease)
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     /** Returns this instance, or a new one if the layout, the declarations or the incarnation have changed. */

@@ -75,8 +75,15 @@ public final class Reconciler implements Worker, LeaseGuard {
      * @param needs the capabilities that the owner must have; empty if any node can run the job
      * @param prefers further capabilities that the owner must have if any eligible live node has them
      * @param of the worker's inputs, such as the attachment; a worker that started with different inputs is stopped
+     * @param after the names that the resource had before its child was renamed; the job does not start while a live
+     *     node holds any of them
      */
-    public record Job(Set<String> needs, Set<String> prefers, Object of) {
+    public record Job(Set<String> needs, Set<String> prefers, Object of, Set<String> after) {
+
+        /** Creates a job whose resource was never renamed. */
+        public Job(Set<String> needs, Set<String> prefers, Object of) {
+            this(needs, prefers, of, Set.of());
+        }
 
         /** Creates a job without preferred capabilities. */
         public Job(Set<String> needs, Object of) {
@@ -239,7 +246,11 @@ public final class Reconciler implements Worker, LeaseGuard {
         for (String resource : desired) {
             Job job = jobs.get(resource);
             // A node that may be considered dead would lose the lease in the next pass, and retake it in a loop.
-            if (job != null && current && !running.containsKey(resource) && membership.isSafe(node)) {
+            if (job != null
+                    && current
+                    && !running.containsKey(resource)
+                    && membership.isSafe(node)
+                    && job.after().stream().noneMatch(former -> hasLiveOwner(held.get(former), surveyStart))) {
                 takeIfFree(resource, job, held.get(resource), node, surveyStart);
             }
         }
@@ -348,6 +359,12 @@ public final class Reconciler implements Worker, LeaseGuard {
                 leases.release(new Lease(held.resource(), node, held.token()));
             }
         }
+    }
+
+    private boolean hasLiveOwner(@Nullable Held held, long now) {
+        return held != null
+                && held.node().isPresent()
+                && failureDetector.isAlive(held.node().getAsLong(), now);
     }
 
     private void takeIfFree(String resource, Job job, @Nullable Held held, long node, long now) {

@@ -86,7 +86,12 @@ public sealed interface Resource<T> {
 
         @Override
         public String name() {
-            return "rebuild/" + spec.name();
+            return name(spec.name());
+        }
+
+        /** Returns the lease name of a child's rebuild. */
+        static String name(String child) {
+            return "rebuild/" + child;
         }
     }
 }

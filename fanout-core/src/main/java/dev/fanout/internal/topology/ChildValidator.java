@@ -6,7 +6,9 @@ import dev.fanout.ChildSpec.Kind;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,21 @@ public final class ChildValidator {
             throw new StartRefusedException("child '" + child.name() + "' is transactional and declares concurrency "
                     + child.concurrency() + ": a partition is one transaction; give stream '" + child.stream()
                     + "' more partitions instead");
+        }
+    }
+
+    /** Checks that no former name is declared as a child too, or claimed by two children. */
+    public static void checkFormerNames(Collection<? extends ChildSpec<?>> children) {
+        Map<String, String> users = new HashMap<>();
+        children.forEach(child -> users.put(child.name(), child.name()));
+        for (ChildSpec<?> child : children) {
+            String from = child.renamedFrom();
+            String other = from == null ? null : users.putIfAbsent(from, child.name());
+            if (other != null) {
+                throw new StartRefusedException("child '" + child.name() + "' is renamed from '" + from
+                        + "', a name that child '" + other + "' also declares: only one child can keep the cursor;"
+                        + " remove one of the declarations, or renamedFrom");
+            }
         }
     }
 

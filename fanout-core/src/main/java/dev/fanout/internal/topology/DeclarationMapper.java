@@ -4,6 +4,7 @@ package dev.fanout.internal.topology;
 import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
 import dev.fanout.spi.Declaration;
+import dev.fanout.spi.DeclarationChanges;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import java.util.List;
@@ -32,17 +33,21 @@ public final class DeclarationMapper {
                 child.delay(),
                 filter(child),
                 child.isFromBeginning(),
-                epoch(platform));
+                epoch(platform),
+                child.renamedFrom());
     }
 
     /**
      * Returns whether an attachment matches a declaration; another process may have reattached the child differently.
      * MUST compare the same fields as opening the store does: otherwise the wrong kind of child would advance the
-     * cursor, and events would be missed.
+     * cursor, and events would be missed. A projection whose kind changed without a reattachment runs as any kind, so
+     * that neither a restarted old process nor a rollback leaves it without an owner.
      */
     public static boolean matches(ChildSpec<?> child, Layout.Attachment attachment, Layout layout) {
         OptionalInt target = attachment.target();
-        return attachment.kind().equals(String.valueOf(child.kind()))
+        String kind = String.valueOf(child.kind());
+        return (attachment.kind().equals(kind)
+                        || (attachment.kindChanged() && DeclarationChanges.isKindChange(kind, attachment)))
                 && nameOf(attachment.stream(), layout).equals(child.stream())
                 && Objects.equals(target.isPresent() ? nameOf(target.getAsInt(), layout) : null, child.target());
     }

@@ -166,8 +166,8 @@ abstract class DelayContract<T> extends StoreFixture<T> {
                 "\"f\"",
                 "null");
         refused(
-                new Declaration.Child("search", "assets", "PLAIN", null, Duration.ZERO, null, true, "c3"),
-                "PLAIN",
+                new Declaration.Child("search", "assets", "QUEUE", null, Duration.ZERO, null, true, "c3"),
+                "QUEUE",
                 "SELF_GATED");
     }
 

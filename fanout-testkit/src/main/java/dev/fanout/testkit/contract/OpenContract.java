@@ -68,15 +68,6 @@ abstract class OpenContract<T> extends StoreFixture<T> {
     }
 
     @Test
-    void other_entity_types_are_refused_with_both_values() throws Exception {
-        Store<T> other = harness.connect();
-        Declaration differing = declaring(List.of(ASSETS.entities("pump")), List.of());
-        assertThatThrownBy(() -> other.open(differing))
-                .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("assets", "asset", "pump");
-    }
-
-    @Test
     void another_lane_is_refused_with_both_values() throws Exception {
         Store<T> other = harness.connect();
         assertThatThrownBy(() -> other.open(declaring(List.of(ASSETS.lane(5)), List.of())))

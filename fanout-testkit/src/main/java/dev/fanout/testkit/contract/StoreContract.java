@@ -204,6 +204,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Added entity types, changed kinds and renamed children. */
+    @Nested
+    class ChangingDeclarations extends DeclarationChangeContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Event history. */
     @Nested
     class ReadingHistory extends HistoryContract<T> {

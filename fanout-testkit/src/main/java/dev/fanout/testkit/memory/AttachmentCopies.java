@@ -3,6 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.spi.Layout.Attachment;
 import java.time.Duration;
+import java.util.Set;
 
 /** Creates modified copies of attachments. */
 final class AttachmentCopies {
@@ -19,7 +20,9 @@ final class AttachmentCopies {
                 original.paused(),
                 original.delay(),
                 original.target(),
-                generation);
+                generation,
+                original.kindChanged(),
+                name.equals(original.child()) ? original.formerNames() : Set.of());
     }
 
     static Attachment delayed(Attachment original, Duration delay) {
@@ -32,7 +35,9 @@ final class AttachmentCopies {
                 original.paused(),
                 delay,
                 original.target(),
-                original.generation());
+                original.generation(),
+                original.kindChanged(),
+                original.formerNames());
     }
 
     static Attachment paused(Attachment original, boolean paused) {
@@ -45,6 +50,32 @@ final class AttachmentCopies {
                 paused,
                 original.delay(),
                 original.target(),
-                original.generation());
+                original.generation(),
+                original.kindChanged(),
+                original.formerNames());
+    }
+
+    static Attachment named(Attachment original, String name, Set<String> formerNames) {
+        return changed(original, name, original.kind(), original.kindChanged(), formerNames);
+    }
+
+    static Attachment ofKind(Attachment original, String kind) {
+        return changed(original, original.child(), kind, true, original.formerNames());
+    }
+
+    private static Attachment changed(
+            Attachment original, String name, String kind, boolean kindChanged, Set<String> formerNames) {
+        return new Attachment(
+                original.no(),
+                name,
+                kind,
+                original.stream(),
+                original.epoch(),
+                original.paused(),
+                original.delay(),
+                original.target(),
+                original.generation(),
+                kindChanged,
+                formerNames);
     }
 }

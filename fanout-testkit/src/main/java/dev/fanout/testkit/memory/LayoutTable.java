@@ -9,6 +9,7 @@ import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.spi.Attachments.State;
 import dev.fanout.spi.Attachments.Stored;
 import dev.fanout.spi.Declaration;
+import dev.fanout.spi.DeclarationChanges;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Stream;
@@ -23,6 +24,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -33,7 +35,7 @@ final class LayoutTable {
 
     private final Map<String, Stream> streams = new TreeMap<>();
     private final Map<String, Stored> children = new TreeMap<>();
-    private final Map<String, String> filters = new TreeMap<>();
+    private final Map<String, Optional<String>> filters = new TreeMap<>();
     private final Map<Integer, Boolean> missed = new TreeMap<>();
     /** The sealed partition set that an attachment reads, by attachment number. */
     private final Map<Integer, Integer> barriers = new TreeMap<>();
@@ -129,12 +131,14 @@ final class LayoutTable {
         opened = true;
         declaration.streams().forEach(spec -> open(spec, declaration.settings()));
         layout().checkTree(declaration.children().stream()
+                .filter(child -> !isFormerName(child.name()))
                 .filter(child -> child(child.name())
                         .filter(known -> known.state() == State.DETACHED)
                         .isEmpty())
                 .toList());
         List<Attachment> added = new ArrayList<>();
         declaration.children().forEach(child -> open(child).ifPresent(added::add));
+        declaration.children().forEach(this::reserveFormerName);
         layout().checkNumberOfChildren();
         layout().attachments().forEach(this::checkRetention);
         return added;
@@ -143,45 +147,33 @@ final class LayoutTable {
     private void open(StreamSpec spec, Settings settings) {
         Stream known = streams.get(spec.name());
         Duration retention = spec.retention();
+        Set<String> entityTypes = new TreeSet<>(spec.entityTypes());
         if (known != null) {
             check(known, spec);
+            entityTypes.addAll(known.entityTypes());
             retention = retention == null ? known.retention() : retention;
         } else if (retention == null) {
             retention = settings.streamRetention();
         }
         int no = known == null ? Math.toIntExact(streamNumbers.next()) : known.no();
-        Stream stream = new Stream(
-                no, spec.name(), spec.entityTypes(), spec.partitions(), spec.lane(), spec.partitioner(), retention);
+        Stream stream =
+                new Stream(no, spec.name(), entityTypes, spec.partitions(), spec.lane(), spec.partitioner(), retention);
         undoLog.put(streams, spec.name(), known == null ? stream : withSets(stream, known.setSizes()));
     }
 
-    private static void check(Stream stored, StreamSpec declared) {
+    private void check(Stream stored, StreamSpec declared) {
         stored.checkPartitions(declared.partitions());
-        if (stored.partitioner() != declared.partitioner()) {
-            throw mismatch(stored, "partitioner", stored.partitioner(), declared.partitioner());
-        }
-        if (stored.lane() != declared.lane()) {
-            throw mismatch(stored, "lane", stored.lane(), declared.lane());
-        }
-        if (!stored.entityTypes().equals(declared.entityTypes())) {
-            throw mismatch(
-                    stored, "entity types", new TreeSet<>(stored.entityTypes()), new TreeSet<>(declared.entityTypes()));
-        }
-    }
-
-    private static StartRefusedException mismatch(Stream stream, String setting, Object stored, Object declared) {
-        return new StartRefusedException("stream " + stream.name() + ": stored " + setting + " " + stored
-                + ", declared " + declared + "; stored settings win: declare the same, or use another name");
+        DeclarationChanges.checkStream(declared, stored, layout());
     }
 
     /** Adds a child if it is new. A detached child stays detached. */
     private Optional<Attachment> open(Declaration.Child child) {
         Stored known = children.get(child.name());
         if (known == null) {
-            return Optional.of(add(child));
+            return isFormerName(child.name()) ? Optional.empty() : Optional.of(add(child));
         }
         if (known.state() != State.DETACHED) {
-            check(known, child);
+            update(known, child);
             keepFilter(child);
         }
         return Optional.empty();
@@ -189,10 +181,12 @@ final class LayoutTable {
 
     /** Attaches a new or detached child. Returns empty if it is already attached. */
     Optional<Attachment> attach(Declaration.Child child) {
+        DeclarationChanges.checkNotRenamed(child.name(), children());
         Stored known = children.get(child.name());
         if (known != null && known.state() != State.DETACHED) {
-            check(known, child);
-            checkFilter(child);
+            update(known, child);
+            DeclarationChanges.checkFilter(
+                    child, filters.getOrDefault(child.name(), Optional.empty()).orElse(null));
             return Optional.empty();
         }
         layout().checkTree(List.of(child));
@@ -213,7 +207,9 @@ final class LayoutTable {
                 false,
                 child.delay(),
                 target(child),
-                before == null ? 0 : before.attachment().generation());
+                before == null ? 0 : before.attachment().generation(),
+                false,
+                before == null ? Set.of() : before.attachment().formerNames());
         undoLog.put(children, child.name(), new Stored(attachment, State.ATTACHED, false));
         keepFilter(child);
         return attachment;
@@ -244,9 +240,7 @@ final class LayoutTable {
     void replace(Attachment old, Attachment replacement) {
         Stored stored = child(replacement.child()).orElseThrow();
         Attachment serving = AttachmentCopies.delayed(
-                AttachmentCopies.renewed(
-                        replacement, replacement.no(), old.child(), replacement.generation(), replacement.epoch()),
-                old.delay());
+                AttachmentCopies.named(replacement, old.child(), old.formerNames()), old.delay());
         removeGeneration(replacement);
         Stored served = new Stored(serving, stored.state(), stored.needsRebuild());
         undoLog.put(children, old.child(), with(served, serving));
@@ -284,42 +278,78 @@ final class LayoutTable {
                         + "; declare it, or use one of " + streams.keySet()));
     }
 
-    private void check(Stored stored, Declaration.Child declared) {
-        Attachment attachment = stored.attachment();
-        if (!attachment.target().equals(target(declared))) {
-            throw new StartRefusedException(
-                    "child " + declared.name() + ": stored to publish to " + attachment.target() + ", declared to "
-                            + declared.target() + "; stored settings win: declare the same, or use another name");
-        }
-        Stream stream = stream(attachment.stream()).orElseThrow();
-        if (!stream.name().equals(streamOf(declared, declared.stream()).name())) {
-            throw new StartRefusedException(
-                    "child " + declared.name() + ": stored on stream " + stream.name() + ", declared on "
-                            + declared.stream() + "; stored settings win: declare the same, or use another name");
-        }
-        checkKind(stored, declared);
-        Limits.checkSameDelay(declared.name(), declared.delay(), attachment.delay());
-    }
-
-    private static void checkKind(Stored stored, Declaration.Child declared) {
-        if (!stored.attachment().kind().equals(declared.kind())) {
-            throw new StartRefusedException("child " + declared.name() + ": stored as "
-                    + stored.attachment().kind() + ", declared as " + declared.kind()
-                    + "; stored settings win: declare the same, or use another name");
+    /** Checks a declaration against the child's attachment, and stores a projection's new kind. */
+    private void update(Stored stored, Declaration.Child declared) {
+        DeclarationChanges.checkChild(declared, stored.attachment(), layout());
+        if (DeclarationChanges.isKindChange(declared.kind(), stored.attachment())) {
+            generations(declared.name())
+                    .forEach(one -> put(one, AttachmentCopies.ofKind(one.attachment(), declared.kind())));
         }
     }
 
     private void keepFilter(Declaration.Child child) {
-        undoLog.put(filters, child.name(), String.valueOf(child.filter()));
+        undoLog.put(filters, child.name(), Optional.ofNullable(child.filter()));
     }
 
-    private void checkFilter(Declaration.Child declared) {
-        String stored = filters.get(declared.name());
-        if (!String.valueOf(declared.filter()).equals(stored)) {
-            throw new StartRefusedException(
-                    "child " + declared.name() + ": stored with filter " + stored + ", declared with "
-                            + declared.filter() + "; stored settings win: declare the same, or use another name");
+    /** Returns a child, and a generation of it that is being backfilled. */
+    List<Stored> generations(String child) {
+        return children().stream()
+                .filter(one -> one.attachment().declared().equals(child))
+                .toList();
+    }
+
+    /** Renames a child and its generations, replacing a detached child of the new name. */
+    void rename(String child, String newName) {
+        Set<String> formerNames = new TreeSet<>(Set.of(child));
+        child(newName)
+                .ifPresent(replaced -> formerNames.addAll(replaced.attachment().formerNames()));
+        formerNames.addAll(child(child).orElseThrow().attachment().formerNames());
+        formerNames.remove(newName);
+        for (Stored one : generations(child)) {
+            Attachment attachment = one.attachment();
+            undoLog.remove(children, attachment.child());
+            put(
+                    one,
+                    attachment.isCopy()
+                            ? AttachmentCopies.named(
+                                    attachment, Attachment.copyOf(newName, attachment.generation()), Set.of())
+                            : AttachmentCopies.named(attachment, newName, formerNames));
         }
+        undoLog.put(filters, newName, filters.getOrDefault(child, Optional.empty()));
+    }
+
+    /** Reserves a declared former name that was never stored. */
+    void reserveFormerName(Declaration.Child declared) {
+        String from = declared.renamedFrom();
+        if (from != null && DeclarationChanges.isReservationDue(declared, children())) {
+            changeFormerNames(declared.name(), names -> names.add(from));
+        }
+    }
+
+    /** Turns a former name into an ordinary detached child. */
+    private void releaseFormerName(String name) {
+        DeclarationChanges.currentName(name, children()).ifPresent(current -> {
+            changeFormerNames(current, names -> names.remove(name));
+            Attachment of = child(current).orElseThrow().attachment();
+            Attachment detached =
+                    new Attachment(attachmentNo(), name, of.kind(), of.stream(), of.epoch(), false, Duration.ZERO);
+            undoLog.put(children, name, new Stored(detached, State.DETACHED, false));
+        });
+    }
+
+    private void changeFormerNames(String child, Consumer<Set<String>> change) {
+        Stored stored = child(child).orElseThrow();
+        Set<String> names = new TreeSet<>(stored.attachment().formerNames());
+        change.accept(names);
+        put(stored, AttachmentCopies.named(stored.attachment(), child, names));
+    }
+
+    private boolean isFormerName(String name) {
+        return DeclarationChanges.currentName(name, children()).isPresent();
+    }
+
+    private void put(Stored before, Attachment changed) {
+        undoLog.put(children, changed.child(), new Stored(changed, before.state(), before.needsRebuild()));
     }
 
     /** Returns whether the attachment's epoch is current. Pausing a child does not end its epoch. */
@@ -337,6 +367,7 @@ final class LayoutTable {
     }
 
     boolean detach(String child) {
+        releaseFormerName(child);
         return attached(child)
                 && change(
                         child,

@@ -4,6 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Declaration;
+import dev.fanout.spi.DeclarationChanges;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
@@ -57,13 +58,54 @@ final class MemoryAttachments implements Attachments {
     @Override
     public boolean attach(Declaration.Child child) {
         return nodeConnection.write(() -> {
+            renameIfDue(child);
             boolean wasDetached = database.layout.child(child.name()).isPresent();
             Optional<Attachment> attachment = database.layout.attach(child);
+            database.layout.reserveFormerName(child);
             attachment.ifPresent(added -> begin(added, child.fromBeginning()));
             attachment.filter(added -> wasDetached).ifPresent(this::revokeLeases);
             attachment.ifPresent(added -> database.wakes.changed());
             return attachment.isPresent();
         });
+    }
+
+    @Override
+    public boolean rename(String child, String newName) {
+        return nodeConnection.write(() -> {
+            boolean stored = database.layout.child(child).isPresent();
+            if (stored) {
+                renameStored(child, newName);
+            }
+            return stored;
+        });
+    }
+
+    /** Applies a declared rename in the caller's transaction. */
+    void renameIfDue(Declaration.Child declared) {
+        String from = declared.renamedFrom();
+        if (from != null && DeclarationChanges.isRenameDue(declared, database.layout.children())) {
+            Layout layout = database.layout.layout();
+            layout.attachment(from).ifPresent(known -> DeclarationChanges.checkChild(declared, known, layout));
+            renameStored(from, declared.name());
+        }
+    }
+
+    private void renameStored(String child, String newName) {
+        boolean hasWork = isRebuilding(newName)
+                || database.queues.instances(newName).findAny().isPresent();
+        DeclarationChanges.checkNewName(child, newName, database.layout.children(), hasWork);
+        database.layout.generations(child).forEach(one -> revokeLeases(one.attachment()));
+        if (isRebuilding(child)) {
+            database.leases.revoke("rebuild/" + child);
+        }
+        database.layout.rename(child, newName);
+        database.rebuilds.rename(child, newName);
+        database.queues.rename(child, newName);
+    }
+
+    private boolean isRebuilding(String child) {
+        return database.rebuilds.running().stream()
+                .anyMatch(rebuild -> rebuild.child().equals(child));
     }
 
     /** Creates the cursors of a new attachment. */

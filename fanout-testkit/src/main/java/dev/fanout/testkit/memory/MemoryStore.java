@@ -148,6 +148,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     public Layout open(Declaration declaration) {
         Layout layout = nodeConnection.write(() -> {
             Layout before = database.layout.layout();
+            declaration.children().forEach(attachments::renameIfDue);
             for (Layout.Attachment attachment : database.layout.open(declaration)) {
                 attachments.begin(attachment, fromBeginning(attachment, declaration));
             }

@@ -125,6 +125,15 @@ final class QueueTable {
         return instanceRow;
     }
 
+    void rename(String queue, String newName) {
+        for (InstanceRow row : instances(queue).toList()) {
+            undoLog.put(
+                    instances,
+                    row.no(),
+                    new InstanceRow(row.no(), row.change(), newName, row.removed(), row.late(), row.registration()));
+        }
+    }
+
     void remove(InstanceRow instanceRow) {
         undoLog.put(
                 instances,

@@ -107,6 +107,36 @@ final class RebuildTable {
         undoLog.put(runs, rebuildRow.rebuild().child(), rebuildRow);
     }
 
+    /** Moves a child's latest rebuild to its new name, and drops one that was stored there. */
+    void rename(String child, String newName) {
+        undoLog.remove(runs, newName);
+        find(child).ifPresent(row -> {
+            Rebuilding old = row.rebuild();
+            Rebuilding renamed = new Rebuilding(
+                    old.no(),
+                    newName,
+                    old.attachment(),
+                    old.generation(),
+                    old.form(),
+                    old.state(),
+                    old.effects(),
+                    old.lastEntity());
+            undoLog.remove(runs, child);
+            undoLog.put(
+                    runs,
+                    newName,
+                    new RebuildRow(
+                            renamed,
+                            row.maxGeneration(),
+                            row.total(),
+                            row.incarnation(),
+                            row.began(),
+                            row.ended(),
+                            row.cause(),
+                            row.cancelled()));
+        });
+    }
+
     Optional<RebuildRow> find(String child) {
         return Optional.ofNullable(runs.get(child));
     }

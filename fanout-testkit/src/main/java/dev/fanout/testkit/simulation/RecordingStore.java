@@ -301,6 +301,11 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
         }
 
         @Override
+        public boolean rename(String child, String newName) {
+            return changed(attachments.rename(child, newName));
+        }
+
+        @Override
         public boolean detach(String child) {
             return changed(attachments.detach(child));
         }

@@ -235,6 +235,11 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
             }
 
             @Override
+            public boolean rename(String child, String newName) {
+                return connection.write(() -> attachments.rename(child, newName));
+            }
+
+            @Override
             public boolean detach(String child) {
                 return connection.write(() -> attachments.detach(child));
             }

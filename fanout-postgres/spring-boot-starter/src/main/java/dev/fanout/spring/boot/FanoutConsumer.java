@@ -58,6 +58,14 @@ public @interface FanoutConsumer {
     String stream() default "";
 
     /**
+     * The previous name of the queue, whose instances and items it keeps. Requires {@link #stream()}.
+     *
+     * @return the name, or empty if the queue was not renamed
+     * @see dev.fanout.ChildSpec#renamedFrom(String)
+     */
+    String renamedFrom() default "";
+
+    /**
      * How long after its publication an event is enqueued. Requires {@link #stream()}.
      *
      * @return a duration such as {@code 30s} or {@code PT15M}

@@ -38,11 +38,20 @@ import org.springframework.stereotype.Component;
 public @interface FanoutProjection {
 
     /**
-     * The name of the child. The cursor is stored under this name, so a new name starts a new projection.
+     * The name of the child. The cursor is stored under this name, so a new name starts a new projection unless {@link
+     * #renamedFrom()} is set.
      *
      * @return the name
      */
     String name();
+
+    /**
+     * The previous name of the child, whose cursor the projection keeps.
+     *
+     * @return the name, or empty if the child was not renamed
+     * @see dev.fanout.ChildSpec#renamedFrom(String)
+     */
+    String renamedFrom() default "";
 
     /**
      * The stream to read.

@@ -34,6 +34,8 @@ final class ClusterSurveyRowMapper {
     private final List<Layout.Stream> streams = new ArrayList<>();
     private final List<Layout.Attachment> attachments = new ArrayList<>();
     private final Map<Integer, Integer> generations = new HashMap<>();
+    private final Set<Integer> kindChanged = new HashSet<>();
+    private final Map<String, Set<String>> formerNames = new HashMap<>();
     private final List<Layout.Rebuilding> rebuilds = new ArrayList<>();
     private final Set<Asked> asked = new HashSet<>();
     private Incarnation incarnation = new Incarnation(0, false);
@@ -51,6 +53,7 @@ final class ClusterSurveyRowMapper {
             case "child" -> attachments.add(attachment(row));
             case "asked" -> asked.add(new Asked(row.getInt("no"), row.getInt("partition")));
             case "generation" -> generations.put(row.getInt("no"), row.getInt("partition"));
+            case "change" -> addChange(row);
             case "rebuild" -> rebuilds.add(rebuild(row));
             case "incarnation" -> incarnation = incarnation(row);
             default -> heads.put(new StreamPartition(row.getInt("no"), row.getInt("partition")), row.getLong("value"));
@@ -61,6 +64,16 @@ final class ClusterSurveyRowMapper {
         int no = row.getInt("no");
         boolean rolledBack = no < highestIncarnation.accumulateAndGet(no, Math::max);
         return new Incarnation(no, rolledBack || row.getBoolean("flag"), row.getLong("value"));
+    }
+
+    private void addChange(ResultSet row) throws SQLException {
+        if (row.getBoolean("flag")) {
+            kindChanged.add(row.getInt("no"));
+        } else {
+            formerNames
+                    .computeIfAbsent(row.getString("epoch"), child -> new HashSet<>())
+                    .add(row.getString("name"));
+        }
     }
 
     private void addLease(ResultSet row) throws SQLException {
@@ -87,7 +100,9 @@ final class ClusterSurveyRowMapper {
                         one.paused(),
                         one.delay(),
                         one.target(),
-                        generations.getOrDefault(one.no(), 0)))
+                        generations.getOrDefault(one.no(), 0),
+                        kindChanged.contains(one.no()),
+                        formerNames.getOrDefault(one.child(), Set.of())))
                 .toList();
     }
 

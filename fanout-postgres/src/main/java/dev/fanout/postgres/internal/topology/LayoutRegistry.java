@@ -9,6 +9,7 @@ import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Declaration;
+import dev.fanout.spi.DeclarationChanges;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Limits;
 import java.sql.Connection;
@@ -21,36 +22,35 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and registers streams and attachments. New declarations are stored. Stored settings take precedence, and a
- * process whose declaration conflicts with them is refused.
+ * Reads and registers streams and attachments. New declarations are stored, and so are the changes that {@link
+ * DeclarationChanges} allows. A process whose declaration conflicts with the stored layout is refused.
  */
 public final class LayoutRegistry {
 
     private final Statements statements;
     private final AttachStatements attachStatements;
+    private final ChildChanges childChanges;
 
     public LayoutRegistry(Statements statements) {
         this.statements = statements;
         this.attachStatements = new AttachStatements(statements);
+        this.childChanges = new ChildChanges(statements);
     }
 
     private record StoredChild(
             Layout.Attachment attachment,
-            String stream,
-            @Nullable String target,
             boolean detached,
             boolean needsRebuild,
-            @Nullable String filter) {
-
-        String settings() {
-            return settingsOf(stream, attachment.kind(), target);
-        }
+            @Nullable String filter,
+            boolean formerName) {
 
         Attachments.Stored stored() {
             Attachments.State paused = attachment.paused() ? Attachments.State.PAUSED : Attachments.State.ATTACHED;
@@ -72,7 +72,37 @@ public final class LayoutRegistry {
         boolean hasFilter(Declaration.Child declared) {
             return children.stream()
                     .anyMatch(known -> known.attachment().child().equals(declared.name())
-                            && Objects.equals(known.filter(), declared.filter()));
+                            && (known.formerName() || Objects.equals(known.filter(), declared.filter())));
+        }
+
+        Optional<StoredChild> attached(String child) {
+            return children.stream()
+                    .filter(known ->
+                            !known.detached() && known.attachment().child().equals(child))
+                    .findFirst();
+        }
+
+        boolean changesKind(Declaration.Child declared) {
+            return attached(declared.name())
+                    .filter(known -> DeclarationChanges.isKindChange(declared.kind(), known.attachment()))
+                    .isPresent();
+        }
+
+        /** Omits the rows that only reserve a former name. */
+        List<Attachments.Stored> all() {
+            return childrenOf(children);
+        }
+
+        boolean changesNames(Declaration.Child declared) {
+            return declared.renamedFrom() != null
+                    && (DeclarationChanges.isRenameDue(declared, all())
+                            || DeclarationChanges.isReservationDue(declared, all()));
+        }
+
+        boolean hasEntityTypes(StreamSpec declared) {
+            return streams.stream()
+                    .anyMatch(known -> known.name().equals(declared.name())
+                            && known.entityTypes().containsAll(declared.entityTypes()));
         }
 
         boolean isDetached(Declaration.Child declared) {
@@ -91,6 +121,8 @@ public final class LayoutRegistry {
 
         boolean hasAll(Declaration declaration) {
             return declaration.streams().stream().allMatch(this::hasRetention)
+                    && declaration.streams().stream().allMatch(this::hasEntityTypes)
+                    && declaration.children().stream().noneMatch(this::changesKind)
                     && declaration.children().stream().allMatch(this::hasFilter);
         }
 
@@ -117,18 +149,28 @@ public final class LayoutRegistry {
     public Layout register(Connection connection, Declaration declaration) throws SQLException {
         begin(connection);
         StoredLayout before = read(connection);
-        check(before, declaration);
-        if (before.hasAll(declaration)) {
-            return before.layout();
+        boolean renames = declaration.children().stream().anyMatch(before::changesNames);
+        if (!renames) {
+            check(before, declaration);
+            if (before.hasAll(declaration)) {
+                return before.layout();
+            }
         }
         Set<Integer> sequenceLanes = addStreams(connection, before, declaration);
+        if (renames) {
+            renameChildren(connection, declaration.children());
+            before = read(connection);
+            check(before, declaration);
+        }
         List<StreamSpec> changed = changed(before, declaration);
-        attachStatements.lock(
-                connection,
-                missing(before, declaration),
-                changed.stream().map(StreamSpec::name).toList());
+        attachStatements.lock(connection, missing(before, declaration), streamsToLock(before, declaration));
         setRetentions(connection, changed);
+        addEntityTypes(connection, before, declaration);
+        setKinds(connection, before, declaration.children());
         addChildren(connection, before, declaration);
+        if (renames) {
+            reserveFormerNames(connection, declaration.children());
+        }
         fenceRelays(connection, sequenceLanes);
         setFilters(connection, before, declaration);
         // Another process may have registered different settings first.
@@ -138,6 +180,74 @@ public final class LayoutRegistry {
         layout.checkNumberOfChildren();
         checkRetentions(layout);
         return layout;
+    }
+
+    /** Locks all streams, and applies the declared renames that no other process has applied meanwhile. */
+    private void renameChildren(Connection connection, List<Declaration.Child> children) throws SQLException {
+        attachStatements.lockAllStreams(connection);
+        for (Declaration.Child declared : children) {
+            String from = declared.renamedFrom();
+            if (from == null) {
+                continue;
+            }
+            StoredLayout stored = read(connection);
+            if (DeclarationChanges.isRenameDue(declared, stored.all())) {
+                // Before the rename, so that a refusal's advice uses the name that stays stored.
+                stored.attached(from)
+                        .ifPresent(
+                                known -> DeclarationChanges.checkChild(declared, known.attachment(), stored.layout()));
+                childChanges.rename(connection, from, declared.name(), stored.all());
+            }
+        }
+    }
+
+    private void reserveFormerNames(Connection connection, List<Declaration.Child> children) throws SQLException {
+        List<Attachments.Stored> all = children(connection);
+        for (Declaration.Child declared : children) {
+            String from = declared.renamedFrom();
+            if (from != null && DeclarationChanges.isReservationDue(declared, all)) {
+                childChanges.reserve(connection, from, declared.name());
+            }
+        }
+    }
+
+    private void setKinds(Connection connection, StoredLayout stored, List<Declaration.Child> children)
+            throws SQLException {
+        for (Declaration.Child declared : children) {
+            Optional<StoredChild> known = stored.attached(declared.name());
+            if (known.isPresent()) {
+                childChanges.setKind(connection, declared, known.get().attachment());
+            }
+        }
+    }
+
+    private void addEntityTypes(Connection connection, StoredLayout before, Declaration declaration)
+            throws SQLException {
+        for (StreamSpec stream : declaration.streams()) {
+            // Includes a new stream, which another process may have inserted first with other types.
+            if (!before.hasEntityTypes(stream)) {
+                try (PreparedStatement add = connection.prepareStatement(statements.get("topology/add-entity-types"))) {
+                    add.setArray(
+                            1,
+                            connection.createArrayOf(
+                                    "text", stream.entityTypes().toArray()));
+                    add.setString(2, stream.name());
+                    add.executeUpdate();
+                }
+            }
+        }
+    }
+
+    /** Returns the streams whose retention, entity types or projection kinds will change. */
+    private static List<String> streamsToLock(StoredLayout before, Declaration declaration) {
+        return Stream.concat(
+                        declaration.streams().stream()
+                                .filter(declared -> !before.hasRetention(declared) || !before.hasEntityTypes(declared))
+                                .map(StreamSpec::name),
+                        declaration.children().stream()
+                                .filter(before::changesKind)
+                                .map(Declaration.Child::stream))
+                .toList();
     }
 
     private void begin(Connection connection) throws SQLException {
@@ -245,77 +355,58 @@ public final class LayoutRegistry {
 
     /** Reads all children as the connection's transaction sees them. */
     public List<Attachments.Stored> children(Connection connection) throws SQLException {
-        return readChildren(connection).stream()
+        return childrenOf(readChildren(connection));
+    }
+
+    private static List<Attachments.Stored> childrenOf(List<StoredChild> rows) {
+        return rows.stream()
+                .filter(child -> !child.formerName())
                 .sorted(Comparator.comparing(child -> child.attachment().child()))
                 .map(StoredChild::stored)
                 .toList();
     }
 
-    /** Throws if the declaration of a child conflicts with its stored attachment. */
-    void check(Connection connection, Declaration.Child declared) throws SQLException {
+    /**
+     * Attaches a child at run time, and returns whether it was new or detached.
+     *
+     * @throws StartRefusedException if the declaration conflicts with the stored layout
+     */
+    boolean attach(Connection connection, Declaration.Child declared) throws SQLException {
+        List<Declaration.Child> children = List.of(declared);
+        if (declared.renamedFrom() != null) {
+            renameChildren(connection, children);
+        }
+        attachStatements.lock(connection, children, List.of());
         StoredLayout stored = read(connection);
-        stored.layout().checkTree(List.of(declared));
-        stored.children().stream()
-                .filter(known -> !known.detached() && known.attachment().child().equals(declared.name()))
-                .forEach(known -> {
-                    check(declared, known);
-                    check("child " + declared.name(), "filter=" + declared.filter(), "filter=" + known.filter());
-                });
-    }
-
-    private static void check(Declaration.Child declared, StoredChild known) {
-        check(
-                "child " + declared.name(),
-                settingsOf(declared.stream(), declared.kind(), declared.target()),
-                known.settings());
-        Limits.checkSameDelay(
-                declared.name(), declared.delay(), known.attachment().delay());
+        DeclarationChanges.checkNotRenamed(declared.name(), stored.all());
+        stored.layout().checkTree(children);
+        stored.attached(declared.name()).ifPresent(known -> {
+            DeclarationChanges.checkChild(declared, known.attachment(), stored.layout());
+            DeclarationChanges.checkFilter(declared, known.filter());
+        });
+        setKinds(connection, stored, children);
+        boolean attached = attachStatements.reattach(connection, declared);
+        if (declared.renamedFrom() != null) {
+            reserveFormerNames(connection, children);
+        }
+        return attached;
     }
 
     private static void check(StoredLayout stored, Declaration declaration) {
-        for (Layout.Stream stream : stored.streams()) {
-            declaration.streams().stream()
-                    .filter(declared -> declared.name().equals(stream.name()))
-                    .forEach(declared -> check(
-                            "stream " + declared.name(),
-                            settingsOf(
-                                    declared.partitions(),
-                                    declared.entityTypes(),
-                                    declared.partitioner(),
-                                    declared.lane()),
-                            settingsOf(
-                                    stream.partitions(), stream.entityTypes(), stream.partitioner(), stream.lane())));
+        Layout layout = stored.layout();
+        for (StreamSpec declared : declaration.streams()) {
+            layout.stream(declared.name()).ifPresent(stream -> {
+                stream.checkPartitions(declared.partitions());
+                DeclarationChanges.checkStream(declared, stream, layout);
+            });
         }
-        for (StoredChild child : stored.children()) {
-            if (child.detached()) {
-                continue;
-            }
-            declaration.children().stream()
-                    .filter(declared ->
-                            declared.name().equals(child.attachment().child()))
-                    .forEach(declared -> check(declared, child));
+        for (Declaration.Child declared : declaration.children()) {
+            layout.attachment(declared.name())
+                    .ifPresent(known -> DeclarationChanges.checkChild(declared, known, layout));
         }
-        stored.layout()
-                .checkTree(declaration.children().stream()
-                        .filter(declared -> !stored.isDetached(declared))
-                        .toList());
-    }
-
-    private static void check(String what, String declared, String stored) {
-        if (!declared.equals(stored)) {
-            throw new StartRefusedException(what + " is declared with " + declared + ", but stored with " + stored
-                    + ": stored settings win; declare the same, or use another name");
-        }
-    }
-
-    private static String settingsOf(
-            int partitions, Set<String> entityTypes, StreamSpec.Partitioner partitioner, int lane) {
-        return "partitions=" + partitions + ", entities=" + new TreeSet<>(entityTypes) + ", partitioner="
-                + partitioner.stored() + ", lane=" + lane;
-    }
-
-    private static String settingsOf(String stream, String kind, @Nullable String target) {
-        return "stream=" + stream + ", kind=" + kind + (target == null ? "" : ", to=" + target);
+        layout.checkTree(declaration.children().stream()
+                .filter(declared -> !stored.isDetached(declared))
+                .toList());
     }
 
     /** Reads attachments before streams, so that the result contains the stream of every attachment. */
@@ -350,11 +441,10 @@ public final class LayoutRegistry {
             while (row.next()) {
                 children.add(new StoredChild(
                         attachment(row),
-                        row.getString("stream_name"),
-                        row.getString("target_name"),
                         row.getBoolean("detached"),
                         row.getBoolean("needs_rebuild"),
-                        row.getString("filter")));
+                        row.getString("filter"),
+                        row.getBoolean("reserved")));
             }
         }
         return children;
@@ -372,6 +462,8 @@ public final class LayoutRegistry {
                 row.getBoolean("paused"),
                 Duration.of(row.getLong("delay"), ChronoUnit.MICROS),
                 publishesTo,
-                row.getInt("generation"));
+                row.getInt("generation"),
+                row.getBoolean("kind_changed"),
+                Set.of((String[]) row.getArray("former_names").getArray()));
     }
 }

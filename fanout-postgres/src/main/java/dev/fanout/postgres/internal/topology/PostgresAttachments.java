@@ -50,6 +50,7 @@ public final class PostgresAttachments implements Attachments {
     private final Statements statements;
     private final LayoutRegistry layoutRegistry;
     private final AttachStatements attachStatements;
+    private final ChildChanges childChanges;
     private final RestoredDatabaseRepair restoredDatabaseRepair;
 
     public PostgresAttachments(StoreContext storeContext) {
@@ -58,6 +59,7 @@ public final class PostgresAttachments implements Attachments {
         this.statements = storeContext.statements();
         this.layoutRegistry = new LayoutRegistry(statements);
         this.attachStatements = new AttachStatements(statements);
+        this.childChanges = new ChildChanges(statements);
         this.restoredDatabaseRepair = new RestoredDatabaseRepair(storeContext);
     }
 
@@ -68,10 +70,20 @@ public final class PostgresAttachments implements Attachments {
 
     @Override
     public boolean attach(Declaration.Child child) {
-        return changeAndNotify("attaching " + child.name(), connection -> {
-            attachStatements.lock(connection, List.of(child), List.of());
-            layoutRegistry.check(connection, child);
-            return attachStatements.reattach(connection, child);
+        return changeAndNotify("attaching " + child.name(), connection -> layoutRegistry.attach(connection, child));
+    }
+
+    @Override
+    public boolean rename(String child, String newName) {
+        return changeAndNotify("renaming " + child, connection -> {
+            attachStatements.lockAllStreams(connection);
+            List<Stored> all = layoutRegistry.children(connection);
+            boolean stored =
+                    all.stream().anyMatch(one -> one.attachment().child().equals(child));
+            if (stored) {
+                childChanges.rename(connection, child, newName, all);
+            }
+            return stored;
         });
     }
 
@@ -98,6 +110,7 @@ public final class PostgresAttachments implements Attachments {
         return changeAndNotify("detaching " + child, connection -> {
             // MUST come first: otherwise the loop below would miss a rebuild that starts concurrently.
             attachStatements.lockAllStreams(connection);
+            childChanges.release(connection, child);
             boolean detached = attachStatements.detach(connection, child);
             for (String below : Upstream.below(child, layoutRegistry.children(connection))) {
                 attachStatements.cancelRebuild(connection, below);

@@ -2,7 +2,8 @@
 --   attached children, the incarnation, the partitions with requeue or discard requests, and the running rebuilds, so
 --   that a partition's owner knows at once whether to backfill it.
 -- The row kinds share columns regardless of their names: a node has its lease length in `target`, in milliseconds, and
--- a lease has in `flag` whether another process ended its ownership.
+-- a lease has in `flag` whether another process ended its ownership. A change is a former name, with the current one in
+-- `epoch`, or a child whose kind has changed, with `flag` set.
 -- Parameters: none
 -- Reads: node, lease, stream, attachment, rebuild, incarnation, erasure_counter (all small); log, one backward probe of the primary key
 --   per partition; parked_entity by parked_entity_wish, which holds only open requests; queue_behind by
@@ -36,6 +37,10 @@ union all
 select 'generation', a.no, null, null, null, a.generation, null, null, false
   from ${schema}.attachment a
  where a.generation > 0
+union all
+select 'change', a.no, null, a.child, null, 0, a.declared ->> 'renamedTo', null, a.declared ->> 'kindChanged' is not null
+  from ${schema}.attachment a
+ where coalesce(a.declared ->> 'renamedTo', a.declared ->> 'kindChanged') is not null
 union all
 select 'rebuild', r.no, r.last_entity, r.child, array[r.form, r.state], r.generation, null, r.attachment, r.effects
   from ${schema}.rebuild r

@@ -227,10 +227,11 @@ class RefusalTest {
                     .hasMessageContainingAll("assets", "4", "8");
             MemoryStore another = database.connect();
             assertThatThrownBy(() -> Fanout.builder(another).stream(
-                                    "assets", s -> s.entities("asset", "pump").partitions(4))
+                                    "assets",
+                                    s -> s.entities("asset").partitions(4).lane(3))
                             .build())
                     .isInstanceOf(StartRefusedException.class)
-                    .hasMessageContainingAll("assets", "asset", "pump");
+                    .hasMessageContainingAll("assets", "lane=3", "lane=0");
             other.close();
             another.close();
             first.start();

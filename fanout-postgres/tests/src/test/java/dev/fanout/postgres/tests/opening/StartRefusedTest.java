@@ -46,11 +46,13 @@ class StartRefusedTest {
                 .hasMessageContaining("stream assets")
                 .hasMessageContaining("partitions=8")
                 .hasMessageContaining("partitions=4");
-        assertThatThrownBy(opening(
-                        StreamSpec.named("assets").entities("asset", "site").partitions(4)))
+        assertThatThrownBy(opening(StreamSpec.named("assets")
+                        .entities("asset")
+                        .partitions(4)
+                        .lane(3)))
                 .isInstanceOf(StartRefusedException.class)
-                .hasMessageContaining("[asset, site]")
-                .hasMessageContaining("[asset]");
+                .hasMessageContaining("lane=3")
+                .hasMessageContaining("lane=0");
     }
 
     @ParameterizedTest
@@ -85,9 +87,9 @@ class StartRefusedTest {
                 .hasMessageContaining("child search")
                 .hasMessageContaining("stream=audit")
                 .hasMessageContaining("stream=assets");
-        assertThatThrownBy(() -> open(database.dataSource(), child("assets", "TRANSACTIONAL")))
+        assertThatThrownBy(() -> open(database.dataSource(), child("assets", "QUEUE")))
                 .isInstanceOf(StartRefusedException.class)
-                .hasMessageContaining("kind=TRANSACTIONAL")
+                .hasMessageContaining("kind=QUEUE")
                 .hasMessageContaining("kind=PLAIN");
     }
 

@@ -54,13 +54,19 @@ record ConsumerDefinition(
 
     private static ChildSpec<Connection> queue(HandlerBean bean, FanoutConsumer annotation) {
         ChildSpec<Connection> named = bean.attribute("queue", annotation.queue(), ChildSpec::named);
+        ChildSpec<Connection> renamed = bean.attribute(
+                "renamedFrom", annotation.renamedFrom(), text -> text.isEmpty() ? named : named.renamedFrom(text));
         ChildSpec<Connection> fed =
-                bean.attribute("stream", annotation.stream(), text -> text.isEmpty() ? named : named.of(text));
+                bean.attribute("stream", annotation.stream(), text -> text.isEmpty() ? renamed : renamed.of(text));
         ChildSpec<Connection> queue =
                 bean.attribute("delay", annotation.delay(), text -> fed.delay(HandlerBean.duration(text)));
         if (queue.stream() == null && !queue.delay().isZero()) {
             throw bean.refused(
                     "delay belongs to the queue's declaration; set stream to declare the queue, or remove delay");
+        }
+        if (queue.stream() == null && queue.renamedFrom() != null) {
+            throw bean.refused("renamedFrom belongs to the queue's declaration; set stream to declare the queue, or"
+                    + " move renamedFrom there");
         }
         return queue.queue();
     }
@@ -107,6 +113,12 @@ record ConsumerDefinition(
                         && queue.delay().equals(other.queue.delay()))) {
             throw bean.refused(other.bean + " declares queue '" + queue.name()
                     + "' with another stream or delay; use the same values, or another queue");
+        }
+        if (queue.stream() != null
+                && other.queue.stream() != null
+                && !Objects.equals(queue.renamedFrom(), other.queue.renamedFrom())) {
+            throw bean.refused(other.bean + " declares queue '" + queue.name()
+                    + "' with another renamedFrom; set the same value on both");
         }
     }
 

@@ -53,7 +53,9 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
     private static ChildSpec<Connection> options(
             HandlerBean bean, FanoutProjection annotation, HandlerMethods methods) {
         ChildSpec<Connection> named = bean.attribute("name", annotation.name(), ChildSpec::named);
-        ChildSpec<Connection> attached = bean.attribute("stream", annotation.stream(), named::of);
+        ChildSpec<Connection> renamed = bean.attribute(
+                "renamedFrom", annotation.renamedFrom(), text -> text.isEmpty() ? named : named.renamedFrom(text));
+        ChildSpec<Connection> attached = bean.attribute("stream", annotation.stream(), renamed::of);
         ChildSpec<Connection> delayed =
                 bean.attribute("delay", annotation.delay(), text -> attached.delay(HandlerBean.duration(text)));
         ChildSpec<Connection> parallel = bean.attribute(

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.topology;
+
+import dev.fanout.ChildSpec.Kind;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.spi.Attachments.Stored;
+import dev.fanout.spi.Declaration;
+import dev.fanout.spi.DeclarationChanges;
+import dev.fanout.spi.Layout.Attachment;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Renames children and changes the kind of projections, in the caller's transaction. Both keep the attachment number,
+ * and with it the cursors, gates and parked events. The caller must have locked the child's stream.
+ */
+final class ChildChanges {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ChildChanges.class);
+
+    private final Statements statements;
+
+    ChildChanges(Statements statements) {
+        this.statements = statements;
+    }
+
+    /** Renames a stored child. Locks attachments, then the queue and the rebuild, then leases. */
+    void rename(Connection connection, String child, String newName, List<Stored> all) throws SQLException {
+        DeclarationChanges.checkNewName(child, newName, all, hasWork(connection, newName));
+        List<String> generations = lockGenerations(connection, child);
+        execute(connection, "topology/clear-name", newName, newName, newName);
+        execute(connection, "topology/rename-queue-and-rebuild", newName, child, newName, child);
+        for (String generation : generations) {
+            execute(connection, "topology/raise-tokens", generation);
+        }
+        execute(connection, "topology/raise-rebuild-token", child, newName);
+        execute(connection, "topology/rename-child", child, newName);
+        reserve(connection, child, newName);
+        LOG.info("renaming child={} to {}", child, newName);
+    }
+
+    void reserve(Connection connection, String formerName, String newName) throws SQLException {
+        execute(connection, "topology/reserve-name", formerName, newName);
+    }
+
+    void release(Connection connection, String formerName) throws SQLException {
+        execute(connection, "topology/release-name", formerName);
+    }
+
+    /** Stores the declared kind of a projection, if it differs. */
+    void setKind(Connection connection, Declaration.Child declared, Attachment stored) throws SQLException {
+        if (!DeclarationChanges.isKindChange(declared.kind(), stored)) {
+            return;
+        }
+        execute(connection, "topology/set-kind", declared.kind(), declared.name(), declared.kind());
+        if (List.of(declared.kind(), stored.kind()).contains(Kind.TRANSACTIONAL.name())) {
+            LOG.warn(
+                    "child={} changes from {} to {} and continues at its cursor; if it now writes to another store,"
+                            + " call rebuilds().start(\"{}\") after the rollout",
+                    declared.name(),
+                    stored.kind(),
+                    declared.kind(),
+                    declared.name());
+        } else {
+            LOG.info("child={} changes from {} to {}", declared.name(), stored.kind(), declared.kind());
+        }
+    }
+
+    private boolean hasWork(Connection connection, String child) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/has-work"))) {
+            bind(statement, child, child);
+            try (ResultSet row = statement.executeQuery()) {
+                return row.next() && row.getBoolean(1);
+            }
+        }
+    }
+
+    private List<String> lockGenerations(Connection connection, String child) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/lock-generations"))) {
+            bind(statement, child);
+            List<String> names = new ArrayList<>();
+            try (ResultSet rows = statement.executeQuery()) {
+                while (rows.next()) {
+                    names.add(rows.getString(1));
+                }
+            }
+            return names;
+        }
+    }
+
+    private void execute(Connection connection, String name, String... parameters) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
+            bind(statement, parameters);
+            statement.execute();
+        }
+    }
+
+    private static void bind(PreparedStatement statement, String... parameters) throws SQLException {
+        for (int i = 0; i < parameters.length; i++) {
+            statement.setString(i + 1, parameters[i]);
+        }
+    }
+}
