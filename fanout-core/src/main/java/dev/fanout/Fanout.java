@@ -6,6 +6,7 @@ import dev.fanout.internal.admin.DefaultChildren;
 import dev.fanout.internal.admin.DefaultQueue;
 import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.DefaultRepartition;
+import dev.fanout.internal.admin.EntityHistoryReader;
 import dev.fanout.internal.admin.Eraser;
 import dev.fanout.internal.admin.StreamDeletion;
 import dev.fanout.internal.admin.TenantEventReader;
@@ -195,6 +196,39 @@ public final class Fanout<T> implements AutoCloseable {
         return engine.store()
                 .appends()
                 .find(Objects.requireNonNull(tx, "tx"), Objects.requireNonNull(entity, "entity"));
+    }
+
+    /**
+     * Reads the first page of an entity's history, with as many events as a page can hold.
+     *
+     * @param entity the entity to read
+     * @return the page; continue with {@link #history(EntityRef, long, int)} while it {@linkplain HistoryPage#hasMore()
+     *     has more}
+     * @throws StoreUnavailableException if the database is unreachable
+     * @throws ClosedException if the engine is closed
+     */
+    public HistoryPage history(EntityRef entity) {
+        return history(entity, 0, Integer.MAX_VALUE);
+    }
+
+    /**
+     * Reads an entity's committed events in version order, including tombstones and events that went to no stream. This
+     * method uses a connection of its own, and needs neither a running node nor a declared stream.
+     *
+     * <p>A page also ends at {@link Settings#slabRecords()} events and at {@link Settings#slabBytes()}; a larger event
+     * forms a page by itself. If the next versions were {@linkplain HistoryPage#isPruned() pruned}, the page starts at
+     * the oldest stored version.
+     *
+     * @param entity the entity to read
+     * @param after the last version already read, or 0 to start at the oldest stored event
+     * @param limit the maximum number of events
+     * @return the page; it has no events if the entity is unknown or has no later version
+     * @throws IllegalArgumentException if {@code after} is negative or {@code limit} is not positive
+     * @throws StoreUnavailableException if the database is unreachable
+     * @throws ClosedException if the engine is closed
+     */
+    public HistoryPage history(EntityRef entity, long after, int limit) {
+        return new EntityHistoryReader(engine).read(Objects.requireNonNull(entity, "entity"), after, limit);
     }
 
     /**

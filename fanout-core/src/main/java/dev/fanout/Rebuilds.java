@@ -97,7 +97,8 @@ public interface Rebuilds<T> {
     Progress importBaseline(String name, Baseline<T> rows, Consumer<? super Progress> watcher) throws Exception;
 
     /**
-     * Removes old events from the history, which is otherwise kept indefinitely. Keeps each entity's newest event, and
+     * Removes old events from the history, which is otherwise kept until {@link Settings#historyRetention()} applies.
+     * Keeps each entity's newest event, and
      * any event that awaits delivery or is still in a log, together with the events after it. Idempotency keys are
      * removed with their events.
      *

@@ -9,7 +9,8 @@ import java.util.function.Consumer;
  * The engine's timeouts, intervals and size limits. Immutable; start from {@link #defaults()}.
  *
  * <p>Each setter returns a copy. It throws {@link IllegalArgumentException} if a duration or size is not positive, a
- * duration is over a year, or the lease is shorter than three heartbeat intervals.
+ * duration is over a year, or the lease is shorter than three heartbeat intervals. A setter with another range says
+ * so.
  */
 public final class Settings implements Cloneable {
 
@@ -32,6 +33,7 @@ public final class Settings implements Cloneable {
     private Duration undecidedFor = Duration.ofMinutes(15);
     private Duration streamRetention = Duration.ofDays(7);
     private Duration retentionFloor = Duration.ofHours(1);
+    private Duration historyRetention = Duration.ZERO;
     private long memoryBytes = 256L << 20;
 
     private Settings() {}
@@ -412,6 +414,34 @@ public final class Settings implements Cloneable {
      */
     public Settings retentionFloor(Duration value) {
         return with(copy -> copy.retentionFloor = Bounds.positive("retentionFloor", value));
+    }
+
+    /**
+     * {@return the age at which events are pruned from the history in the background} The default is zero, which turns
+     * pruning off. Only the node that owns the retention lease prunes, so give all nodes the same value.
+     *
+     * <p>An event is kept if an attached projection would need it for a rebuild, if it is its entity's newest, or if it
+     * awaits delivery or is still in a log, as with an unforced {@link Rebuilds#pruneHistory}. Idempotency keys are
+     * removed with their events.
+     */
+    public Duration historyRetention() {
+        return historyRetention;
+    }
+
+    /**
+     * Sets {@link #historyRetention()}.
+     *
+     * @param value zero, or from {@link #retentionFloor()} to {@link StreamSpec#LONGEST_RETENTION}; the minimum is
+     *     checked when the engine is built
+     * @return a copy with the new value
+     */
+    public Settings historyRetention(Duration value) {
+        if (Objects.requireNonNull(value, "historyRetention").isNegative()
+                || value.compareTo(StreamSpec.LONGEST_RETENTION) > 0) {
+            throw new IllegalArgumentException("historyRetention " + value + ": use at most "
+                    + StreamSpec.LONGEST_RETENTION.toDays() + " days, or zero to keep the history");
+        }
+        return with(copy -> copy.historyRetention = value);
     }
 
     /**

@@ -2,6 +2,7 @@
 package dev.fanout.spi;
 
 import dev.fanout.EntityRef;
+import dev.fanout.HistoryPage;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuild.State;
@@ -243,6 +244,22 @@ public interface History {
     Page read(List<Long> entities, long after, int stream, int limit, long bytes);
 
     /**
+     * Reads one entity's events, whichever streams they were appended to, and its range of stored versions in one
+     * snapshot. The events carry the current incarnation. The default throws {@link UnsupportedOperationException}.
+     *
+     * @param entity the entity
+     * @param after the version to start after; 0 for all events
+     * @param limit the maximum number of events
+     * @param bytes the maximum size of payloads and headers; the first event is always returned
+     * @return the page
+     * @throws UnreadableException if the result is too large to read at once
+     */
+    default HistoryPage readEntity(EntityRef entity, long after, int limit, long bytes) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " cannot read an entity's history: implement History.readEntity");
+    }
+
+    /**
      * Published events that a cursor has not reached.
      *
      * @param versions the lowest version, by entity number
@@ -297,8 +314,8 @@ public interface History {
      * incomplete.
      * <p>Always keeps an entity's latest event. Also keeps an event that is still to be published or delivered, is
      * retained in a log, or is the last of its tenant (see {@link Tenants}), together with the later events of the same
-     * entity. Later events of all other entities are kept too, unless the event is needed only by an instance queue or
-     * as the last of its tenant.
+     * entity. Later events of all other entities are kept too, unless the event is needed only by an instance queue,
+     * as the last of its tenant, or as the last record of its partition.
      *
      * @param before the cutoff for the time at which an event occurred
      * @param after the position at which the previous batch ended; 0 for the first batch
@@ -306,6 +323,41 @@ public interface History {
      * @return the result, with a count of 0 once nothing is left to prune
      */
     Pruned prune(Instant before, long after, int limit);
+
+    /**
+     * The result of one batch of history retention.
+     *
+     * @param events the number of events removed
+     * @param last the position from which the next batch continues. It does not pass the last expired event, or an
+     *     event that was kept only because the outbox or a log holds it or an older one
+     * @param more whether the batch ended at its limit, so that more expired events may follow
+     * @param needed the needed streams that had expired events in this batch, not counting an entity's latest event
+     */
+    record Expired(long events, long last, boolean more, Set<Integer> needed) {
+
+        /** Copies the set. */
+        public Expired {
+            needed = Set.copyOf(needed);
+        }
+    }
+
+    /**
+     * Examines a batch of events in insertion order, and prunes the old ones like {@link #prune}. It also keeps the
+     * events of the needed streams, and never removes a version while an earlier one of the same entity remains. The default
+     * throws {@link UnsupportedOperationException}.
+     *
+     * @param lease the retention lease
+     * @param before the cutoff for the time at which an event occurred
+     * @param needed the streams whose history must stay complete
+     * @param after the position at which the previous batch ended; 0 for the first batch
+     * @param limit the maximum number of events to examine
+     * @return the result
+     * @throws FencedException if another node has acquired the lease; nothing is removed
+     */
+    default Expired expire(Lease lease, Instant before, Set<Integer> needed, long after, int limit) {
+        throw new UnsupportedOperationException(getClass().getName()
+                + " does not support Settings.historyRetention: implement History.expire, or set it to zero");
+    }
 
     /**
      * Reads which streams have been pruned.

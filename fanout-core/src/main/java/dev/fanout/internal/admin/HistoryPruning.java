@@ -1,25 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import dev.fanout.ChildSpec.Kind;
 import dev.fanout.HistoryNeededException;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.retention.HistoryDependents;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Pruned;
-import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
-import dev.fanout.spi.Upstream;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collections;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /** Removes old history on the caller's thread, batch by batch, if no child needs it. */
 public final class HistoryPruning {
@@ -43,7 +34,8 @@ public final class HistoryPruning {
         History history = store.history();
         Duration age = olderThan.compareTo(StreamSpec.LONGEST_RETENTION) > 0 ? StreamSpec.LONGEST_RETENTION : olderThan;
         Instant before = store.retention().now().minus(age);
-        Set<String> needing = needing(history, before);
+        HistoryDependents dependents = HistoryDependents.read(store);
+        Set<String> needing = dependents.needing(history.prunable(dependents.streams(), before));
         if (!needing.isEmpty() && !forced) {
             throw new HistoryNeededException(needing);
         }
@@ -63,24 +55,5 @@ public final class HistoryPruning {
                     needing);
         }
         return removed;
-    }
-
-    /** Excludes queues: they are never rebuilt from the history, and pruning keeps their pending items. */
-    private Set<String> needing(History history, Instant before) {
-        Layout layout = store.leases().survey().layout();
-        List<Attachments.Stored> all = store.attachments().all();
-        Set<String> queues = all.stream()
-                .filter(child -> child.attachment().kind().equals(Kind.QUEUE.name()))
-                .map(child -> child.attachment().child())
-                .collect(Collectors.toSet());
-        Map<String, Set<Integer>> roots = new TreeMap<>();
-        layout.attachments().stream()
-                .filter(child -> child.target().isEmpty() && !queues.contains(child.declared()))
-                .forEach(child -> roots.put(child.declared(), Upstream.roots(child, all)));
-        Set<Integer> concerned =
-                history.prunable(roots.values().stream().flatMap(Set::stream).collect(Collectors.toSet()), before);
-        Set<String> needing = new TreeSet<>(roots.keySet());
-        needing.removeIf(child -> Collections.disjoint(concerned, roots.get(child)));
-        return needing;
     }
 }

@@ -127,6 +127,7 @@ public final class EngineBuilder<T> {
 
     /** Validates all declarations and creates the engine. */
     public Engine<T> build() {
+        checkHistoryRetention();
         children.values().forEach(child -> ChildValidator.check(child, streams.values()));
         children.values().forEach(this::checkRetention);
         StreamTreeValidator.check(children.values());
@@ -188,6 +189,17 @@ public final class EngineBuilder<T> {
                             + (declared == null ? " (Settings.streamRetention)" : "") + ", less than "
                             + settings.retentionFloor()
                             + " (Settings.retentionFloor): children that are restarted would lose records; keep them for longer");
+        }
+    }
+
+    /** Catches a mistaken time unit, which would otherwise remove the history for good. */
+    private void checkHistoryRetention() {
+        Duration retention = settings.historyRetention();
+        if (!retention.isZero() && retention.compareTo(settings.retentionFloor()) < 0) {
+            throw new StartRefusedException("Settings.historyRetention is " + retention + ", less than "
+                    + settings.retentionFloor()
+                    + " (Settings.retentionFloor): pruned events cannot be recovered; check the time unit, or use zero"
+                    + " to keep the history");
         }
     }
 

@@ -6,6 +6,7 @@ import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cluster.RestoreDetector;
 import dev.fanout.internal.cluster.UnownedChildMonitor;
 import dev.fanout.internal.rebuild.DrillScheduler;
+import dev.fanout.internal.retention.HistoryRetentionWorker;
 import dev.fanout.internal.retention.RetentionWorker;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WorkerRunner;
@@ -17,9 +18,11 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Incarnation;
 import dev.fanout.spi.Leases.Node;
 import java.util.List;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a node's periodic checks and cleanup, and creates its retention worker. Only the owner of the retention lease
+ * Runs a node's periodic checks and cleanup, and creates its retention workers. Only the owner of the retention lease
  * cleans up, so that nodes do not repeat the work.
  */
 final class Housekeeping<T> {
@@ -33,7 +36,8 @@ final class Housekeeping<T> {
     private final RestoreDetector restoreDetector;
     private final DeclarationDriftMonitor declarationDriftMonitor;
     private final UnownedChildMonitor unownedChildMonitor;
-    private volatile boolean ownsRetention;
+    private final WorkerRunner historyRetention;
+    private volatile @Nullable Lease retentionLease;
 
     Housekeeping(NodeContext<T> node, ChildRegistry<T> childRegistry, Runnable onRestore) {
         EngineConfig<T> config = node.config();
@@ -43,10 +47,15 @@ final class Housekeeping<T> {
         this.restoreDetector = new RestoreDetector(node.store().attachments(), config.listener(), onRestore);
         this.declarationDriftMonitor = new DeclarationDriftMonitor(childRegistry.names());
         this.unownedChildMonitor = new UnownedChildMonitor(config.settings().leaseLength(), config.listener());
+        this.historyRetention = node.runner(
+                new HistoryRetentionWorker(() -> retentionLease, node.store(), config.settings(), node.leaseGuard()));
     }
 
     WorkerRunner beginRetention(Lease lease) {
-        ownsRetention = true;
+        retentionLease = lease;
+        if (!node.config().settings().historyRetention().isZero()) {
+            historyRetention.signal();
+        }
         return node.runner(new RetentionWorker(
                 lease,
                 node.store().retention(),
@@ -58,8 +67,13 @@ final class Housekeeping<T> {
 
     void ended(Lease lease) {
         if (lease.resource().equals(Resource.RetentionResource.NAME)) {
-            ownsRetention = false;
+            retentionLease = null;
         }
+    }
+
+    /** Stops history retention. The future completes when its last batch has ended. */
+    Future<Void> stop() {
+        return historyRetention.stop();
     }
 
     void detectRestore(Incarnation incarnation) {
@@ -77,7 +91,7 @@ final class Housekeeping<T> {
     /** Starts the drills that are due, and removes rows that belong to no attachment. */
     void sweep() {
         drillScheduler.run();
-        if (!ownsRetention) {
+        if (retentionLease == null) {
             return;
         }
         restoreDetector.sweep();

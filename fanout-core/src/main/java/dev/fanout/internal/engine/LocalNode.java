@@ -146,6 +146,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
      */
     private boolean shutDown(long deadline, Runnable stopListening) {
         drainChildren(deadline - Engine.SHUTDOWN_GRACE.toNanos());
+        Future<?> pruning = housekeeping.stop();
         Future<?> passes = reconciling.stop();
         boolean inTime = await(passes, deadline);
         inTime &= await(monitoring.stop(), deadline);
@@ -155,6 +156,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         if (passes.isDone()) {
             inTime &= runAsync("release leases", reconciler::releaseAll, graceDeadline);
         }
+        inTime &= await(pruning, deadline);
         inTime &= runAsync("stop listening", stopListening, graceDeadline);
         inTime &= await(heartbeat.stop(), graceDeadline);
         return inTime && runAsync("leave", membership::leave, graceDeadline);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Removes expired log records. */
+/** Removes expired log records and history. */
 @NullMarked
 package dev.fanout.internal.retention;
 

@@ -222,6 +222,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Reading an entity's history, and history retention. */
+    @Nested
+    class EntityHistory extends EntityHistoryContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Rebuilds from history. */
     @Nested
     class Rebuilding extends RebuildContract<T> {

@@ -4,6 +4,8 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Codec;
 import dev.fanout.Entity;
 import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.HistoryPage;
 import dev.fanout.Payload;
 import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Result;
@@ -111,6 +113,16 @@ final class EntityTable {
                 .sorted(Comparator.comparingLong(EventRow::seq));
     }
 
+    /** Returns the events that follow a {@code seq}, in insertion order. */
+    List<EventRow> inserted(long after, int limit) {
+        return events.values().stream()
+                .flatMap(versions -> versions.values().stream())
+                .filter(event -> event.seq() > after)
+                .sorted(Comparator.comparingLong(EventRow::seq))
+                .limit(limit)
+                .toList();
+    }
+
     /** Deletes an event, and its append's idempotency key if it is that append's first event. */
     void remove(EventRow event) {
         undoLog.put(routesWhenPruned, event.entity(), routes(event.entity()));
@@ -180,6 +192,24 @@ final class EntityTable {
         });
         entityWrites.keys.forEach((key, repeat) -> undoLog.put(keys, key, repeat));
         entityWrites.events.forEach(event -> undoLog.put(events(event.entity()), event.version(), event));
+    }
+
+    /** Reads a page of events for {@code History.readEntity}. */
+    HistoryPage page(EntityRef entity, long after, int limit, long bytes, Codec codec, int incarnation) {
+        NavigableMap<Long, EventRow> versions = events.getOrDefault(entity, Collections.emptyNavigableMap());
+        List<Event> page = new ArrayList<>();
+        long remaining = bytes;
+        for (EventRow event : versions.tailMap(after, false).values()) {
+            remaining -= event.size();
+            if (page.size() == limit || (remaining < 0 && !page.isEmpty())) {
+                break;
+            }
+            page.add(event.event(codec).in(incarnation));
+        }
+        return new HistoryPage(
+                page,
+                versions.isEmpty() ? 0 : versions.firstKey(),
+                row(entity).map(EntityRow::version).orElse(0L));
     }
 
     /** Reads a page of events for {@code History.read}. */

@@ -111,6 +111,13 @@ final class LogTable {
                 .map(LogRow::event);
     }
 
+    /** Returns the event of each partition's last record. */
+    Stream<EventRow> lastEvents() {
+        return partitions.values().stream()
+                .filter(rows -> !rows.isEmpty())
+                .map(rows -> rows.lastEntry().getValue().event());
+    }
+
     /** Returns the heads of existing streams, ignoring records that await the sweep. */
     Map<StreamPartition, Long> heads(IntPredicate streams) {
         Map<StreamPartition, Long> heads = new HashMap<>();

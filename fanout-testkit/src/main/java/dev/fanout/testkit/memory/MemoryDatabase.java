@@ -12,8 +12,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -161,34 +162,27 @@ public final class MemoryDatabase {
         return entities.old(before)
                 .filter(event -> event.seq() > after && event.seq() < oldest)
                 .filter(event -> event.version() < waiting.getOrDefault(event.entityNo(), Long.MAX_VALUE))
+                .filter(event ->
+                        entities.history(event.entity()).iterator().next().seq() > after)
                 .limit(limit)
                 .toList();
     }
 
-    /** Returns the lowest {@code seq} in the outbox or any log, except for the records that {@link #sealed} returns. */
-    private long oldestInTransit() {
-        List<EventRow> kept = sealed().toList();
-        return Stream.concat(outbox.events(), log.events().filter(event -> !kept.contains(event)))
+    /** Returns the lowest {@code seq} in the outbox or any log, ignoring the last record of each partition. */
+    long oldestInTransit() {
+        Set<Long> last = log.lastEvents().map(EventRow::seq).collect(Collectors.toSet());
+        return Stream.concat(outbox.events(), log.events().filter(event -> !last.contains(event.seq())))
                 .mapToLong(EventRow::seq)
                 .min()
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** Returns the last event of each sealed partition, which retention keeps for good. */
-    private Stream<EventRow> sealed() {
-        return layout.layout().streams().stream()
-                .flatMap(stream -> IntStream.range(0, stream.currentSet().first())
-                        .mapToObj(partition -> new StreamPartition(stream.no(), partition)))
-                .flatMap(at -> log.from(at, log.head(at) - 1).stream())
-                .map(LogTable.LogRow::event);
-    }
-
-    /** Returns each entity's lowest version that is parked, queued for an instance or retained for its tenant. */
-    private Map<Long, Long> waiting() {
+    /** Returns each entity's lowest version that is parked, queued, retained for its tenant or last in a partition. */
+    Map<Long, Long> waiting() {
         Map<Long, Long> lowest =
                 EventRow.lowest(Stream.concat(log.ofTenants(), Stream.concat(parked.events(), queues.blocks.events())));
-        sealed().forEach(event -> lowest.merge(event.entityNo(), event.version(), Math::min));
         claims.unsettled().forEach(item -> lowest.merge(item.entityNo(), item.version(), Math::min));
+        log.lastEvents().forEach(event -> lowest.merge(event.entityNo(), event.version(), Math::min));
         return lowest;
     }
 

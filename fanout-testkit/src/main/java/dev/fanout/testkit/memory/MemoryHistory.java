@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.EntityRef;
+import dev.fanout.HistoryPage;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
@@ -372,6 +374,12 @@ final class MemoryHistory implements History {
     }
 
     @Override
+    public HistoryPage readEntity(EntityRef entity, long after, int limit, long bytes) {
+        return nodeConnection.read(() -> database.entities.page(
+                entity, after, limit, bytes, storeConfig.codec(), database.layout.incarnation()));
+    }
+
+    @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
         return nodeConnection.read(() -> database.log.ahead(partition, from, limit));
     }
@@ -399,6 +407,14 @@ final class MemoryHistory implements History {
                 event.streams().forEach(stream -> database.rebuilds.pruned(stream, before));
             });
             return new Pruned(old.size(), EventRow.last(old));
+        });
+    }
+
+    @Override
+    public Expired expire(Lease lease, Instant before, Set<Integer> needed, long after, int limit) {
+        return nodeConnection.writeAsync(() -> {
+            database.leases.fence(lease);
+            return new HistoryExpiry(database).expire(before, needed, after, limit);
         });
     }
 

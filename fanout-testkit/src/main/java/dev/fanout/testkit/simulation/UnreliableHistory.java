@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
+import dev.fanout.EntityRef;
+import dev.fanout.HistoryPage;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.State;
 import dev.fanout.spi.Cursors.Cursor;
@@ -102,6 +104,11 @@ record UnreliableHistory(History history, Connection connection, Runnable change
     }
 
     @Override
+    public HistoryPage readEntity(EntityRef entity, long after, int limit, long bytes) {
+        return connection.read(() -> history.readEntity(entity, after, limit, bytes));
+    }
+
+    @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
         return connection.read(() -> history.ahead(partition, from, limit));
     }
@@ -119,6 +126,11 @@ record UnreliableHistory(History history, Connection connection, Runnable change
     @Override
     public Pruned prune(Instant before, long after, int limit) {
         return connection.write(() -> history.prune(before, after, limit));
+    }
+
+    @Override
+    public Expired expire(Lease lease, Instant before, Set<Integer> needed, long after, int limit) {
+        return connection.write(() -> history.expire(lease, before, needed, after, limit));
     }
 
     @Override

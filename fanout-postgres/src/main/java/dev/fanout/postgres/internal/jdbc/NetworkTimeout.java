@@ -43,6 +43,12 @@ public final class NetworkTimeout {
         limitTo(limit);
     }
 
+    /** Like {@link #useForEngine()}, with another timeout. */
+    void useForEngine(Duration timeout) {
+        options.suspend();
+        limitTo(Math.toIntExact(timeout.toMillis()));
+    }
+
     /**
      * Prepares the connection for application code that may run for {@code most}, and uses that as the timeout. An
      * interrupt does not end a socket read, so the thread could otherwise block forever.

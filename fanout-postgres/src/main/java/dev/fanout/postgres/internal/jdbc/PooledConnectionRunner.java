@@ -126,6 +126,17 @@ public final class PooledConnectionRunner {
         });
     }
 
+    /** Like {@link #transaction}, with a one-hour timeout for a step that scans whole tables. */
+    public <R, X extends Exception> R longTransaction(String what, Step<R, X> step) throws X {
+        return this.<R, X>sharedTransaction(what, (connection, limit) -> {
+            limit.useForEngine(LONG_TIMEOUT);
+            R result = step.on(PlannerSettingsProxy.on(connection));
+            limit.useForEngine();
+            connection.commit();
+            return result;
+        });
+    }
+
     /**
      * Runs a transaction that includes application code, which may be slow. The step manages the network timeout, and
      * its last setting also applies to the commit.

@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.EntityRef;
+import dev.fanout.HistoryPage;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuild.State;
@@ -299,6 +300,11 @@ public final class PostgresHistoryAndRebuilds implements History {
     }
 
     @Override
+    public HistoryPage readEntity(EntityRef entity, long after, int limit, long bytes) {
+        return new EntityHistoryQuery(storeContext).read(entity, after, limit, bytes);
+    }
+
+    @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
         return connectionRunner.autocommit("reading records ahead of the cursor", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "rebuild/read-ahead");
@@ -361,13 +367,23 @@ public final class PostgresHistoryAndRebuilds implements History {
         long moment = EventRowMapper.micros(before);
         return connectionRunner.withLongTimeout("pruning history", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/prune-history"))) {
-                Parameters.of(statement).add(after).add(moment).add(limit).add(moment);
+                Parameters.of(statement)
+                        .add(after)
+                        .add(moment)
+                        .add(after)
+                        .add(limit)
+                        .add(moment);
                 try (ResultSet row = statement.executeQuery()) {
                     row.next();
                     return new Pruned(row.getLong(1), row.getLong(2));
                 }
             }
         });
+    }
+
+    @Override
+    public Expired expire(Lease lease, Instant before, Set<Integer> needed, long after, int limit) {
+        return new HistoryExpiry(storeContext).expire(lease, before, needed, after, limit);
     }
 
     @Override

@@ -44,6 +44,8 @@ import org.springframework.util.unit.DataSize;
  * @param undecidedFor Time for which a failing event is retried when no other event shows that the projection works.
  * @param streamRetention Time for which published events stay available to lagging children, unless the stream sets its own.
  * @param retentionFloor Shortest retention that a stream may declare. Lower it only in tests.
+ * @param historyRetention Age at which events that no projection needs for a rebuild are pruned from the history. Zero turns
+ *     pruning off.
  * @param memoryBytes Maximum size of the events that a node keeps in memory for all children.
  * @param lag Thresholds that classify a lag.
  */
@@ -76,6 +78,7 @@ public record FanoutProperties(
         @DefaultValue("15m") Duration undecidedFor,
         @DefaultValue("7d") Duration streamRetention,
         @DefaultValue("1h") Duration retentionFloor,
+        @DefaultValue("0s") Duration historyRetention,
         @DefaultValue("256MB") DataSize memoryBytes,
         @DefaultValue Lag lag) {
 

@@ -73,6 +73,7 @@ public final class PropertyMapping {
                 .set("undecided-for", from.undecidedFor(), Settings::undecidedFor)
                 .set("stream-retention", from.streamRetention(), Settings::streamRetention)
                 .set("retention-floor", from.retentionFloor(), Settings::retentionFloor)
+                .set("history-retention", from.historyRetention(), Settings::historyRetention)
                 .set("memory-bytes", from.memoryBytes(), (to, size) -> to.memoryBytes(size.toBytes()))
                 .get();
     }

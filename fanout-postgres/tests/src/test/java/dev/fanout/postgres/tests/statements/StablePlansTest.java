@@ -147,6 +147,8 @@ class StablePlansTest {
                 "log/prune-delivered",
                 "rebuild/prune-history",
                 "rebuild/find-prunable",
+                "rebuild/expire-history",
+                "rebuild/read-entity-history",
                 "topology/sweep-items",
                 "topology/sweep-held",
                 "topology/sweep-delivered",

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.EntityRef;
+import dev.fanout.HistoryPage;
+import dev.fanout.Settings;
+import dev.fanout.internal.engine.Engine;
+
+/** Reads the history of an entity, in any process. */
+public final class EntityHistoryReader {
+
+    private final Engine<?> engine;
+
+    public EntityHistoryReader(Engine<?> engine) {
+        this.engine = engine;
+    }
+
+    /**
+     * Reads the page that follows a version.
+     *
+     * @throws IllegalArgumentException if {@code after} is negative or {@code limit} is not positive
+     */
+    public HistoryPage read(EntityRef entity, long after, int limit) {
+        if (after < 0) {
+            throw new IllegalArgumentException("history of " + entity + " after version " + after
+                    + ": versions begin at 1; use 0 to start at the oldest event");
+        }
+        if (limit < 1) {
+            throw new IllegalArgumentException("history of " + entity + " with limit " + limit + ": use at least 1");
+        }
+        Settings settings = engine.engineConfig().settings();
+        return engine.requireOpen()
+                .history()
+                .readEntity(entity, after, Math.min(limit, settings.slabRecords()), settings.slabBytes());
+    }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.retention;
+
+import dev.fanout.Settings;
+import dev.fanout.internal.runtime.LeaseGuard;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.spi.FencedException;
+import dev.fanout.spi.History.Expired;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Platform;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Prunes events that are older than {@link Settings#historyRetention()} while this node owns the retention lease. It
+ * runs separately from {@link RetentionWorker}, so a slow batch does not delay log retention.
+ *
+ * <p>The worker scans the history in insertion order, one batch per step, and remembers its position. A later pass
+ * therefore examines only the events that have expired since. An event that the scan had to keep can become removable,
+ * for example when its entity gets a newer event. The scan restarts for such events: after ten pauses for each full
+ * batch that it has examined, or after a day if that is sooner, and at once when a stream's last projection is
+ * detached.
+ *
+ * <p>A batch reads the whole log, so its duration grows with the log. The worker waits for a multiple of that duration,
+ * which limits its share of one connection to a half during a pass and to about 5% between passes.
+ */
+public final class HistoryRetentionWorker implements Worker {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(HistoryRetentionWorker.class);
+    private static final int BATCH_SIZE = 10_000;
+    private static final int PAUSES_PER_FULL_BATCH = 10;
+    private static final int PAUSE_TO_BATCH_RATIO = 20;
+    private static final Duration LONGEST_SCAN = Duration.ofDays(1);
+
+    private final Supplier<@Nullable Lease> ownedLease;
+    private final Store<?> store;
+    private final Settings settings;
+    private final LeaseGuard leaseGuard;
+    private final Platform platform;
+    private final Duration pause;
+    private final ClockJumpDetector clock = new ClockJumpDetector();
+    private final Set<String> reportedChildren = new HashSet<>();
+
+    private Set<Integer> neededStreams = Set.of();
+    private long position;
+    private long fullBatches;
+    private long scanStartedAt;
+    private long removedInPass;
+    private boolean inPass;
+
+    /**
+     * Creates the worker. It pauses for 60 reconcile intervals between passes, a minute by default.
+     *
+     * @param ownedLease supplies the retention lease, or null while this node does not own it
+     */
+    public HistoryRetentionWorker(
+            Supplier<@Nullable Lease> ownedLease, Store<?> store, Settings settings, LeaseGuard leaseGuard) {
+        this.ownedLease = ownedLease;
+        this.store = store;
+        this.settings = settings;
+        this.leaseGuard = leaseGuard;
+        this.platform = store.platform();
+        this.pause = settings.reconcileInterval().multipliedBy(60);
+    }
+
+    @Override
+    public String name() {
+        return "history-retention";
+    }
+
+    @Override
+    public NextStep step() {
+        Lease lease = ownedLease.get();
+        if (lease == null) {
+            return NextStep.idleFor(pause);
+        }
+        if (!leaseGuard.holds(lease)) {
+            return NextStep.idleFor(settings.reconcileInterval());
+        }
+        long started = platform.nanoTime();
+        Instant now = store.retention().now();
+        if (clock.observe(now, started) != ClockJumpDetector.Verdict.STEADY) {
+            return NextStep.after(pause); // RetentionWorker reports a jump
+        }
+        try {
+            prune(lease, now.minus(settings.historyRetention()));
+        } catch (FencedException stale) {
+            return NextStep.after(pause); // RetentionWorker gives up the lease
+        }
+        Duration took = Duration.ofNanos(platform.nanoTime() - started);
+        Duration rest = took.multipliedBy(PAUSE_TO_BATCH_RATIO);
+        return NextStep.after(inPass ? took : rest.compareTo(pause) > 0 ? rest : pause);
+    }
+
+    private void prune(Lease lease, Instant before) {
+        HistoryDependents dependents = HistoryDependents.read(store);
+        Set<Integer> needed = dependents.streams();
+        if (!needed.containsAll(neededStreams) || (!inPass && isRestartDue())) {
+            position = 0;
+            fullBatches = 0;
+        }
+        neededStreams = needed;
+        Expired batch = store.history().expire(lease, before, needed, position, BATCH_SIZE);
+        if (position == 0) {
+            scanStartedAt = platform.nanoTime();
+        }
+        examined(batch);
+        report(dependents, batch);
+        if (!inPass && removedInPass > 0) {
+            LOG.debug("pruned history before={} events={}", before, removedInPass);
+            removedInPass = 0;
+        }
+    }
+
+    private void examined(Expired batch) {
+        position = batch.last();
+        inPass = batch.more();
+        fullBatches += inPass ? 1 : 0;
+        removedInPass += batch.events();
+    }
+
+    private boolean isRestartDue() {
+        Duration age = Duration.ofNanos(platform.nanoTime() - scanStartedAt);
+        return age.compareTo(LONGEST_SCAN) >= 0
+                || age.compareTo(pause.multipliedBy(fullBatches * PAUSES_PER_FULL_BATCH)) >= 0;
+    }
+
+    /** Warns once for each child that prevents pruning, for as long as the child stays attached. */
+    private void report(HistoryDependents dependents, Expired batch) {
+        reportedChildren.retainAll(dependents.roots().keySet());
+        Set<String> children = dependents.needing(batch.needed());
+        if (reportedChildren.addAll(children)) {
+            LOG.warn(
+                    "history older than historyRetention={} is not pruned where children={} would need it to be"
+                            + " rebuilt; keep it, detach them, or call rebuilds().pruneHistory(age, true)",
+                    settings.historyRetention(),
+                    children);
+        }
+    }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.rebuild;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.HistoryPage;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads an entity's history, one page per statement. */
+final class EntityHistoryQuery {
+
+    private static final String OPERATION = "reading an entity's history";
+
+    private final StoreContext storeContext;
+
+    EntityHistoryQuery(StoreContext storeContext) {
+        this.storeContext = storeContext;
+    }
+
+    HistoryPage read(EntityRef entity, long after, int limit, long bytes) {
+        String sql = storeContext.statements().chain("jdbc/plan-by-index", "rebuild/read-entity-history");
+        return storeContext.connectionRunner().autocommit(OPERATION, connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(after)
+                        .add(limit)
+                        .add(bytes)
+                        .add(entity.tenant())
+                        .add(entity.type())
+                        .add(entity.id());
+                try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
+                    return page(rows);
+                }
+            } catch (SQLException e) {
+                throw SqlFailures.ofReading(OPERATION, e);
+            }
+        });
+    }
+
+    private HistoryPage page(ResultSet rows) throws SQLException {
+        EventRowMapper mapper = new EventRowMapper(rows, storeContext.codec());
+        List<Event> events = new ArrayList<>();
+        long oldest = 0;
+        long latest = 0;
+        while (rows.next()) {
+            oldest = rows.getLong("oldest_version");
+            latest = rows.getLong("latest_version");
+            int incarnation = rows.getInt("incarnation");
+            mapper.recordIfComplete()
+                    .ifPresent(record -> events.add(record.event().in(incarnation)));
+        }
+        return new HistoryPage(events, oldest, latest);
+    }
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.rebuild;
+
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.FencedException;
+import dev.fanout.spi.History.Expired;
+import dev.fanout.spi.Lease;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.Set;
+
+/** Deletes expired history, one batch per transaction. A batch may scan the log, so it gets the long timeout. */
+final class HistoryExpiry {
+
+    private final StoreContext storeContext;
+
+    HistoryExpiry(StoreContext storeContext) {
+        this.storeContext = storeContext;
+    }
+
+    Expired expire(Lease lease, Instant before, Set<Integer> needed, long after, int limit) {
+        String sql = storeContext.statements().chain("jdbc/begin-engine", "rebuild/expire-history", "log/assert-lease");
+        return storeContext.connectionRunner().longTransaction("pruning expired history", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(EventRowMapper.micros(before))
+                        .add(needed.stream().mapToInt(Integer::intValue).toArray())
+                        .add(after)
+                        .add(limit)
+                        .add(lease.resource())
+                        .add(lease.node())
+                        .add(lease.token());
+                return result(MultiResults.of(statement).skip(2).rows());
+            } catch (SQLException e) {
+                if (SqlFailures.fenced(e)) {
+                    throw new FencedException(lease);
+                }
+                throw e;
+            }
+        });
+    }
+
+    private static Expired result(ResultSet row) throws SQLException {
+        row.next();
+        Integer[] needed = (Integer[]) row.getArray(4).getArray();
+        return new Expired(row.getLong(1), row.getLong(2), row.getBoolean(3), Set.of(needed));
+    }
+}
