@@ -215,6 +215,9 @@ public final class Fanout<T> implements AutoCloseable {
      * Reads an entity's committed events in version order, including tombstones and events that went to no stream. This
      * method uses a connection of its own, and needs neither a running node nor a declared stream.
      *
+     * <p>Events are {@linkplain Upcaster upcast}. An event whose upcaster fails, or whose revision this process does not
+     * know, is returned as stored; {@link Event#revision()} shows which form it has.
+     *
      * <p>A page also ends at {@link Settings#slabRecords()} events and at {@link Settings#slabBytes()}; a larger event
      * forms a page by itself. If the next versions were {@linkplain HistoryPage#isPruned() pruned}, the page starts at
      * the oldest stored version.

@@ -5,6 +5,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.HistoryPage;
 import dev.fanout.Settings;
 import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.upcast.Upcasters;
 
 /** Reads the history of an entity, in any process. */
 public final class EntityHistoryReader {
@@ -29,8 +30,13 @@ public final class EntityHistoryReader {
             throw new IllegalArgumentException("history of " + entity + " with limit " + limit + ": use at least 1");
         }
         Settings settings = engine.engineConfig().settings();
-        return engine.requireOpen()
+        HistoryPage stored = engine.requireOpen()
                 .history()
                 .readEntity(entity, after, Math.min(limit, settings.slabRecords()), settings.slabBytes());
+        Upcasters upcasters = engine.engineConfig().upcasters();
+        return new HistoryPage(
+                stored.events().stream().map(upcasters::upcastOrStored).toList(),
+                stored.oldestVersion(),
+                stored.latestVersion());
     }
 }

@@ -15,6 +15,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.HistoryPage;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
+import dev.fanout.Upcaster;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Warnings;
 import dev.fanout.testkit.FanoutTest;
@@ -83,6 +84,24 @@ class EntityHistoryTest {
                     .withMessageContaining("use at least 1");
         }
         assertThatThrownBy(() -> reader.history(ASSET)).isInstanceOf(ClosedException.class);
+    }
+
+    @Test
+    void events_are_upcast_and_a_failing_upcaster_leaves_the_stored_form() throws Exception {
+        try (var writer = node(Settings.defaults()).build()) {
+            append(writer, Append.to(ASSET).event("created", "a").event("noted", "b"));
+        }
+        try (var reader = node(Settings.defaults())
+                .upcaster(Upcaster.rename("created", 1, "registered", 1))
+                .upcaster(Upcaster.ofJson("noted", 1, json -> {
+                    throw new IllegalStateException("unexpected payload");
+                }))
+                .build()) {
+            List<Event> events = reader.history(ASSET).events();
+
+            assertThat(events).extracting(Event::type).containsExactly("registered", "noted");
+            assertThat(events.get(1).revision()).isEqualTo(1);
+        }
     }
 
     @Test
