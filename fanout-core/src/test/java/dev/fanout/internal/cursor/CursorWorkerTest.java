@@ -46,7 +46,7 @@ class CursorWorkerTest {
 
     private final TestPlatform platform = new TestPlatform();
     private final Settings settings =
-            Settings.defaults().retryBackoff(Duration.ofSeconds(10)).slabRecords(4);
+            Settings.defaults().retryBackoff(Duration.ofSeconds(10)).slabRecords(4).checkpointInterval(Duration.ZERO);
     private final LogCache logCache = new LogCache(settings);
     private final ListedStore store = new ListedStore(platform);
     private final ListedLog log = store.log;
