@@ -11,7 +11,7 @@ import dev.fanout.internal.admin.Eraser;
 import dev.fanout.internal.admin.StreamDeletion;
 import dev.fanout.internal.admin.TenantEventReader;
 import dev.fanout.internal.append.AppendPlan;
-import dev.fanout.internal.append.InterceptorChain;
+import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.spi.Appends.Work;
@@ -129,10 +129,10 @@ public final class Fanout<T> implements AutoCloseable {
      */
     public List<Appended> append(T tx, List<Append> batch) {
         List<Append> appends = ArgumentChecks.requireNonNullElements("batch", batch);
-        InterceptorChain interceptorChain = engine.engineConfig().interceptorChain();
-        return interceptorChain.isEmpty()
+        FanoutInterceptorChain fanoutInterceptorChain = engine.engineConfig().fanoutInterceptorChain();
+        return fanoutInterceptorChain.isEmpty()
                 ? write(tx, plan(tx, appends))
-                : interceptorChain.append(appends, extended -> plan(tx, extended), plan -> write(tx, plan));
+                : fanoutInterceptorChain.append(appends, extended -> plan(tx, extended), plan -> write(tx, plan));
     }
 
     private AppendPlan plan(T tx, List<Append> batch) {

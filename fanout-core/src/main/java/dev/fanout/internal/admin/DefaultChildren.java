@@ -194,25 +194,25 @@ public final class DefaultChildren<T> implements Children<T> {
 
     @Override
     public Verified verify(String child, Inventory inventory, String from) throws Exception {
-        return projectionVerifier(child, inventory).from(Objects.requireNonNull(from, "from"));
+        return projectionVersionVerifier(child, inventory).from(Objects.requireNonNull(from, "from"));
     }
 
     @Override
     public Verified verify(String child, Inventory inventory, Collection<EntityRef> sample) throws Exception {
-        return projectionVerifier(child, inventory)
+        return projectionVersionVerifier(child, inventory)
                 .of(List.copyOf(ArgumentChecks.requireNonNullElements("sample", sample)));
     }
 
     @Override
     public void repair(String child, Inventory inventory, Verified.Mismatch mismatch) throws Exception {
-        projectionVerifier(child, inventory)
+        projectionVersionVerifier(child, inventory)
                 .repair(
                         Objects.requireNonNull(mismatch, "mismatch"),
                         engine.engineConfig().upcasters());
     }
 
-    private ProjectionVerifier projectionVerifier(String child, Inventory inventory) {
-        return new ProjectionVerifier(
+    private ProjectionVersionVerifier projectionVersionVerifier(String child, Inventory inventory) {
+        return new ProjectionVersionVerifier(
                 engine.requireOpen(), storedAttached(child), Objects.requireNonNull(inventory, "inventory"));
     }
 

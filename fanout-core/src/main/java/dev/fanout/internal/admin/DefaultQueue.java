@@ -219,7 +219,7 @@ public final class DefaultQueue implements Queue {
                 .consume(
                         current,
                         itemUpcaster.consumer(DeliveryInterceptorDecorator.consumer(
-                                engine.engineConfig().interceptorChain(), current, spec)));
+                                engine.engineConfig().fanoutInterceptorChain(), current, spec)));
     }
 
     @Override

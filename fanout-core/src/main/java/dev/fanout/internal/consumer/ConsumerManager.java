@@ -5,7 +5,7 @@ import dev.fanout.Consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
-import dev.fanout.internal.lag.StoredConsumerOutages;
+import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.log.QueueItemEventCache;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
@@ -31,7 +31,7 @@ public final class ConsumerManager {
     private final FanoutListener listener;
     private final Platform platform;
     private final DatabaseOutageTracker databaseOutageTracker;
-    private final StoredConsumerOutages storedConsumerOutages;
+    private final HandlerOutageStatusStore handlerOutageStatusStore;
     private final Duration starvedAfter;
     private final WarningThrottle warnings;
     private final Predicate<String> isQueue;
@@ -55,7 +55,7 @@ public final class ConsumerManager {
             Duration starvedAfter,
             WarningThrottle warnings,
             Predicate<String> isQueue,
-            StoredConsumerOutages storedConsumerOutages,
+            HandlerOutageStatusStore handlerOutageStatusStore,
             DatabaseOutageTracker databaseOutageTracker) {
         this.store = store;
         this.settings = settings;
@@ -63,7 +63,7 @@ public final class ConsumerManager {
         this.starvedAfter = starvedAfter;
         this.warnings = warnings;
         this.isQueue = isQueue;
-        this.storedConsumerOutages = storedConsumerOutages;
+        this.handlerOutageStatusStore = handlerOutageStatusStore;
         this.platform = store.platform();
         this.databaseOutageTracker = databaseOutageTracker;
         this.itemEventCache = new QueueItemEventCache(store.claims());
@@ -150,8 +150,8 @@ public final class ConsumerManager {
 
         RunningConsumer(String queue, String name, ConsumerSpec spec) {
             this.itemClaimer = itemClaimer(queue);
-            ConsumerOutageReporter reporter =
-                    new ConsumerOutageReporter(queue, storedConsumerOutages, starvedAfter, warnings, platform);
+            HandlerOutageReporter reporter =
+                    new HandlerOutageReporter(queue, handlerOutageStatusStore, starvedAfter, warnings, platform);
             ItemLeases itemLeases = new ItemLeases(platform, spec.lease(), this::signalRenewal);
             this.renewal = new WorkerRunner(
                     platform,

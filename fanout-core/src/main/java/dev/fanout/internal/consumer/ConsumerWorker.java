@@ -45,7 +45,7 @@ final class ConsumerWorker implements Worker {
     private final ItemDispatcher itemDispatcher;
     private final FailureClassifier failureClassifier;
     private final UntriedItemProbe untriedItemProbe;
-    private final ConsumerOutageReporter starvation;
+    private final HandlerOutageReporter starvation;
     private final Duration poll;
     private final Backoff idleBackoff;
     private final Backoff failureBackoff;
@@ -67,7 +67,7 @@ final class ConsumerWorker implements Worker {
             ConsumerSpec spec,
             Settings settings,
             Platform platform,
-            ConsumerOutageReporter starvation,
+            HandlerOutageReporter starvation,
             ItemLeases itemLeases,
             Runnable signal) {
         this.name = name;

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param childFilter the child's own filter
  * @param pathFilter supplies that filter combined with those of the parents; throws if this process does not declare them all
  * @param childHealth the child's recent successes and failures
- * @param streamForwarding forwards records to the child stream; null for other kinds of child
+ * @param forwardingTarget forwards records to the child stream; null for other kinds of child
  * @param queueDeliveryFactory creates the delivery that enqueues for instances; null unless the child is a queue
  * @param incarnation the database incarnation that delivered events carry
  * @param intercepted holds the projection to call: the declared one, wrapped in any interceptors
@@ -42,7 +42,7 @@ public record ChildRuntime<T>(
         Supplier<ChildFilter> pathFilter,
         Upcasters upcasters,
         ChildHealth childHealth,
-        @Nullable StreamForwarding streamForwarding,
+        @Nullable ForwardingTarget forwardingTarget,
         BatchDelivery.@Nullable Factory queueDeliveryFactory,
         int incarnation,
         ChildSpec<T> intercepted,
@@ -54,7 +54,7 @@ public record ChildRuntime<T>(
             ChildFilter childFilter,
             Supplier<ChildFilter> pathFilter,
             ChildHealth childHealth,
-            @Nullable StreamForwarding streamForwarding,
+            @Nullable ForwardingTarget forwardingTarget,
             BatchDelivery.@Nullable Factory queueDeliveryFactory,
             int incarnation) {
         this(
@@ -63,7 +63,7 @@ public record ChildRuntime<T>(
                 pathFilter,
                 Upcasters.NONE,
                 childHealth,
-                streamForwarding,
+                forwardingTarget,
                 queueDeliveryFactory,
                 incarnation,
                 spec,
@@ -106,7 +106,7 @@ public record ChildRuntime<T>(
             return queueDeliveryFactory.create(
                     childFilter, projectionInvoker, cursorState, cursorStoreAccess, platform);
         }
-        if (streamForwarding != null) {
+        if (forwardingTarget != null) {
             return BatchDelivery.forward();
         }
         Projection external = intercepted.projection();
@@ -122,7 +122,7 @@ public record ChildRuntime<T>(
     }
 
     List<Forward> forwarded(List<LogRecord> records) {
-        StreamForwarding known = streamForwarding;
+        ForwardingTarget known = forwardingTarget;
         return known == null
                 ? List.of()
                 : records.stream()
@@ -136,8 +136,8 @@ public record ChildRuntime<T>(
 
     /** Signals the relay if a committed checkpoint forwarded records. */
     void onCheckpoint(Advance checkpoint) {
-        if (streamForwarding != null && !checkpoint.forwarded().isEmpty()) {
-            streamForwarding.written().run();
+        if (forwardingTarget != null && !checkpoint.forwarded().isEmpty()) {
+            forwardingTarget.written().run();
         }
     }
 }

@@ -158,7 +158,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 projectionInvoker,
                 cursorStoreAccess.source() == RecordSourceKind.HISTORY,
                 childRuntime.upcasters(),
-                childRuntime.streamForwarding() != null);
+                childRuntime.forwardingTarget() != null);
         MemoryBudget memoryBudget = cursorContext.memoryBudget();
         this.parkedRedelivery = new ParkedRedelivery<>(
                 attachment,

@@ -6,7 +6,7 @@ import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.internal.append.AppendRoutingTable;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cursor.ChildRuntime;
-import dev.fanout.internal.cursor.StreamForwarding;
+import dev.fanout.internal.cursor.ForwardingTarget;
 import dev.fanout.internal.delivery.ChildHealth;
 import dev.fanout.internal.queue.IndexedInstanceCache;
 import dev.fanout.internal.queue.QueueDeliveryFactory;
@@ -100,19 +100,19 @@ final class ChildRuntimeCache<T> {
                 pathFilter,
                 engineConfig.upcasters(),
                 new ChildHealth(),
-                streamForwarding(spec),
+                forwardingTarget(spec),
                 deliveryFactory,
                 child.incarnation(),
-                DeliveryInterceptorDecorator.child(engineConfig.interceptorChain(), generationSpec, false),
-                DeliveryInterceptorDecorator.child(engineConfig.interceptorChain(), generationSpec, true));
+                DeliveryInterceptorDecorator.child(engineConfig.fanoutInterceptorChain(), generationSpec, false),
+                DeliveryInterceptorDecorator.child(engineConfig.fanoutInterceptorChain(), generationSpec, true));
     }
 
     /** Forwarded events reach the outbox with the checkpoint, so the local relay is woken without a notification. */
-    private @Nullable StreamForwarding streamForwarding(ChildSpec<T> spec) {
+    private @Nullable ForwardingTarget forwardingTarget(ChildSpec<T> spec) {
         String target = spec.target();
         return target == null
                 ? null
-                : new StreamForwarding(
+                : new ForwardingTarget(
                         AppendRoutingTable.to(layout.get().stream(target).orElseThrow()),
                         () -> appended.accept(WakeSource.LOCAL));
     }

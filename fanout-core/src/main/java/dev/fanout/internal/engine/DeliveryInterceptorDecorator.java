@@ -8,7 +8,7 @@ import dev.fanout.FanoutInterceptor.Delivery;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.internal.append.InterceptorChain;
+import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.topology.LazyGenerationProjection;
 import java.util.List;
 import java.util.Objects;
@@ -23,7 +23,7 @@ public final class DeliveryInterceptorDecorator {
     private static final ClassValue<Boolean> TRANSACTIONAL_BATCHES =
             overrides(TransactionalProjection.class, List.class, Object.class);
 
-    private final InterceptorChain interceptorChain;
+    private final FanoutInterceptorChain fanoutInterceptorChain;
     private final String child;
     private final String source;
     private final boolean fromHistory;
@@ -32,20 +32,21 @@ public final class DeliveryInterceptorDecorator {
             implements Delivery {}
 
     private DeliveryInterceptorDecorator(
-            InterceptorChain interceptorChain, String child, String source, boolean fromHistory) {
-        this.interceptorChain = interceptorChain;
+            FanoutInterceptorChain fanoutInterceptorChain, String child, String source, boolean fromHistory) {
+        this.fanoutInterceptorChain = fanoutInterceptorChain;
         this.child = child;
         this.source = source;
         this.fromHistory = fromHistory;
     }
 
     /** Returns a spec that holds the intercepted projection of a child, and none of its options. */
-    static <T> ChildSpec<T> child(InterceptorChain interceptorChain, ChildSpec<T> spec, boolean fromHistory) {
-        if (interceptorChain.isEmpty() || LazyGenerationProjection.projectionOf(spec) == null) {
+    static <T> ChildSpec<T> child(
+            FanoutInterceptorChain fanoutInterceptorChain, ChildSpec<T> spec, boolean fromHistory) {
+        if (fanoutInterceptorChain.isEmpty() || LazyGenerationProjection.projectionOf(spec) == null) {
             return spec;
         }
         var calls = new DeliveryInterceptorDecorator(
-                interceptorChain, spec.name(), String.valueOf(spec.stream()), fromHistory);
+                fanoutInterceptorChain, spec.name(), String.valueOf(spec.stream()), fromHistory);
         ChildSpec<T> named = ChildSpec.named(spec.name());
         Projection plain = spec.projection();
         return plain != null
@@ -53,14 +54,15 @@ public final class DeliveryInterceptorDecorator {
                 : named.transactional(calls.wrap(Objects.requireNonNull(spec.transactional())));
     }
 
-    public static ConsumerSpec consumer(InterceptorChain interceptorChain, String queue, ConsumerSpec spec) {
-        if (interceptorChain.isEmpty()) {
+    public static ConsumerSpec consumer(
+            FanoutInterceptorChain fanoutInterceptorChain, String queue, ConsumerSpec spec) {
+        if (fanoutInterceptorChain.isEmpty()) {
             return spec;
         }
-        var calls = new DeliveryInterceptorDecorator(interceptorChain, queue, queue, false);
+        var calls = new DeliveryInterceptorDecorator(fanoutInterceptorChain, queue, queue, false);
         ConsumerSpec.Handler target = spec.handler();
         return new ConsumerSpec(
-                item -> interceptorChain.deliver(
+                item -> fanoutInterceptorChain.deliver(
                         calls.call(List.of(item.event())), () -> target.handle(item), List::of),
                 spec.concurrency(),
                 spec.lease(),
@@ -72,13 +74,13 @@ public final class DeliveryInterceptorDecorator {
         return new Projection() {
             @Override
             public Outcome apply(Event event) throws Exception {
-                return interceptorChain.deliver(call(List.of(event)), () -> target.apply(event), List::of);
+                return fanoutInterceptorChain.deliver(call(List.of(event)), () -> target.apply(event), List::of);
             }
 
             @Override
             public List<Outcome> apply(List<Event> batch) throws Exception {
                 return PLAIN_BATCHES.get(classOf(target))
-                        ? interceptorChain.deliver(call(batch), () -> target.apply(batch), List::copyOf)
+                        ? fanoutInterceptorChain.deliver(call(batch), () -> target.apply(batch), List::copyOf)
                         : Projection.super.apply(batch);
             }
         };
@@ -88,13 +90,13 @@ public final class DeliveryInterceptorDecorator {
         return new TransactionalProjection<>() {
             @Override
             public Outcome apply(Event event, T tx) throws Exception {
-                return interceptorChain.deliver(call(List.of(event)), () -> target.apply(event, tx), List::of);
+                return fanoutInterceptorChain.deliver(call(List.of(event)), () -> target.apply(event, tx), List::of);
             }
 
             @Override
             public List<Outcome> apply(List<Event> batch, T tx) throws Exception {
                 return TRANSACTIONAL_BATCHES.get(classOf(target))
-                        ? interceptorChain.deliver(call(batch), () -> target.apply(batch, tx), List::copyOf)
+                        ? fanoutInterceptorChain.deliver(call(batch), () -> target.apply(batch, tx), List::copyOf)
                         : TransactionalProjection.super.apply(batch, tx);
             }
         };

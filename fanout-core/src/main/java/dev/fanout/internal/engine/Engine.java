@@ -11,8 +11,8 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.AppendRoutingTable;
 import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.consumer.ConsumerManager;
+import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.lag.LagMonitor;
-import dev.fanout.internal.lag.StoredConsumerOutages;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
@@ -92,7 +92,7 @@ public final class Engine<T> {
         this.notificationRouter = new NotificationRouter(store);
         this.declaration = DeclarationMapper.declaration(engineConfig, platform);
         FanoutListener listener = engineConfig.listener();
-        StoredConsumerOutages storedConsumerOutages = new StoredConsumerOutages(store);
+        HandlerOutageStatusStore handlerOutageStatusStore = new HandlerOutageStatusStore(store);
         this.lagMonitor = new LagMonitor(
                 store.distances(),
                 this::layout,
@@ -103,7 +103,7 @@ public final class Engine<T> {
                 platform,
                 listener,
                 engineConfig.warnings(),
-                storedConsumerOutages);
+                handlerOutageStatusStore);
         Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
         this.databaseOutageTracker = new DatabaseOutageTracker(platform, backoff, listener);
         this.opening = new WorkerRunner(platform, new OpenWorker(), databaseOutageTracker);
@@ -114,7 +114,7 @@ public final class Engine<T> {
                 engineConfig.lagLimits().late(),
                 engineConfig.warnings(),
                 childRegistry::declaresQueue,
-                storedConsumerOutages,
+                handlerOutageStatusStore,
                 databaseOutageTracker);
         notificationRouter.waiterRegistry().onApplied(consumerManager::enqueued);
         openOrKeepTrying();

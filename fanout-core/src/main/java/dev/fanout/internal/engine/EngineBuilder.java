@@ -12,7 +12,7 @@ import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.Upcaster;
-import dev.fanout.internal.append.InterceptorChain;
+import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.ExceptionSafeCompositeListener;
@@ -153,7 +153,7 @@ public final class EngineBuilder<T> {
                 ExceptionSafeCompositeListener.of(listener, addedListeners),
                 name,
                 warnings,
-                new InterceptorChain(interceptors, warnings));
+                new FanoutInterceptorChain(interceptors, warnings));
         children.values().forEach(engineConfig::childFilter);
         return new Engine<>(store, engineConfig);
     }

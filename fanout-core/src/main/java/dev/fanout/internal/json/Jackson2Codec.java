@@ -82,7 +82,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     /** Creates a codec from a copy of the application's mapper. */
     public Jackson2Codec(ObjectMapper mapper) {
         Codecs.requireJson(mapper, mapper.getFactory().getFormatName());
-        this.mapper = new MapperCopy(mapper).registerModule(new Jackson2TreeBridge());
+        this.mapper = new MapperCopy(mapper).registerModule(new Jackson2ForeignTreeModule());
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.getFactory().streamReadConstraints()))
                 .build();
@@ -105,7 +105,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         try {
             json = mapper.writeValueAsString(value);
         } catch (JsonProcessingException failure) {
-            throw JacksonFailures.wrap("it can't be written as JSON", failure);
+            throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
         }
         check(json);
         return json;
@@ -120,7 +120,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
             if (buffer.overflowed()) {
                 return null;
             }
-            throw JacksonFailures.wrap("it can't be written as JSON", failure);
+            throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
         }
         String json = buffer.toString();
         check(json);
@@ -132,7 +132,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         try {
             return mapper.readValue(json, type);
         } catch (JsonProcessingException failure) {
-            throw JacksonFailures.wrap("JSON does not fit " + type.getName(), failure);
+            throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getName(), failure);
         }
     }
 
@@ -141,7 +141,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         try {
             return mapper.readValue(json, mapper.constructType(type));
         } catch (JsonProcessingException failure) {
-            throw JacksonFailures.wrap("JSON does not fit " + type.getTypeName(), failure);
+            throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getTypeName(), failure);
         }
     }
 
@@ -166,7 +166,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
                 throw new CodecException("there is more than one JSON document", null);
             }
         } catch (IOException failure) {
-            throw JacksonFailures.wrap("it is not JSON", failure);
+            throw JacksonExceptionRedactor.wrap("it is not JSON", failure);
         }
     }
 

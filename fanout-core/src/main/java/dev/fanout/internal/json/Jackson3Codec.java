@@ -38,7 +38,8 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     /** Creates a codec from a copy of the application's mapper. */
     public Jackson3Codec(ObjectMapper mapper) {
         Codecs.requireJson(mapper, mapper.tokenStreamFactory().getFormatName());
-        this.mapper = mapper.rebuild().addModule(new Jackson3TreeBridge()).build();
+        this.mapper =
+                mapper.rebuild().addModule(new Jackson3ForeignTreeModule()).build();
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.tokenStreamFactory().streamReadConstraints()))
                 .build();
@@ -61,7 +62,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
         try {
             json = mapper.writeValueAsString(value);
         } catch (JacksonException failure) {
-            throw JacksonFailures.wrap("it can't be written as JSON", failure);
+            throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
         }
         check(json);
         return json;
@@ -76,7 +77,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
             if (buffer.overflowed()) {
                 return null;
             }
-            throw JacksonFailures.wrap("it can't be written as JSON", failure);
+            throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
         }
         String json = buffer.toString();
         check(json);
@@ -88,7 +89,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
         try {
             return mapper.readValue(json, type);
         } catch (JacksonException failure) {
-            throw JacksonFailures.wrap("JSON does not fit " + type.getName(), failure);
+            throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getName(), failure);
         }
     }
 
@@ -97,7 +98,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
         try {
             return mapper.readValue(json, mapper.constructType(type));
         } catch (JacksonException failure) {
-            throw JacksonFailures.wrap("JSON does not fit " + type.getTypeName(), failure);
+            throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getTypeName(), failure);
         }
     }
 
@@ -122,7 +123,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
                 throw new CodecException("there is more than one JSON document", null);
             }
         } catch (JacksonException failure) {
-            throw JacksonFailures.wrap("it is not JSON", failure);
+            throw JacksonExceptionRedactor.wrap("it is not JSON", failure);
         }
     }
 

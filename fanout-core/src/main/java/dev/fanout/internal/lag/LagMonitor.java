@@ -67,7 +67,7 @@ public final class LagMonitor implements Worker {
     private final long relayTimeout;
     private final PartitionFailureBuffer failureBuffer;
     private final UnownedChildFinder hosts;
-    private final StoredConsumerOutages storedConsumerOutages;
+    private final HandlerOutageStatusStore handlerOutageStatusStore;
     private final Duration leaseLength;
     private final Map<String, LagTrendClassifier> trends = new HashMap<>();
     private final Map<Integer, Long> lastRelayPolls = new HashMap<>();
@@ -95,8 +95,8 @@ public final class LagMonitor implements Worker {
             Platform platform,
             FanoutListener listener,
             WarningThrottle warnings,
-            StoredConsumerOutages storedConsumerOutages) {
-        this.storedConsumerOutages = storedConsumerOutages;
+            HandlerOutageStatusStore handlerOutageStatusStore) {
+        this.handlerOutageStatusStore = handlerOutageStatusStore;
         this.failureBuffer = new PartitionFailureBuffer(warnings);
         this.leaseLength = settings.leaseLength();
         this.hosts = new UnownedChildFinder(leaseLength);
@@ -154,7 +154,7 @@ public final class LagMonitor implements Worker {
             failureBuffer.stored(pending);
         }
         Status status = read();
-        storedConsumerOutages.clearExpired(platform.nanoTime());
+        handlerOutageStatusStore.clearExpired(platform.nanoTime());
         Map<String, Lag> lags = lags(status.lanes(), status.children());
         reportRemoved(lags.keySet());
         Map<String, Lag> stuck = new TreeMap<>();
@@ -213,8 +213,8 @@ public final class LagMonitor implements Worker {
         // Read the clock under the lock: concurrent readings can complete in either order.
         long now = platform.nanoTime();
         Set<String> stuck = new HashSet<>(hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now));
-        stuck.addAll(storedConsumerOutages.starved(reading.places(), now));
-        Pipeline pipeline = new Pipeline(current, reading, this::isDraining);
+        stuck.addAll(handlerOutageStatusStore.starved(reading.places(), now));
+        UpstreamBacklogCalculator pipeline = new UpstreamBacklogCalculator(current, reading, this::isDraining);
         Status status = new Status(
                 reading.lanes().stream()
                         .map(lane -> classify(lane, pipeline, now))
@@ -243,7 +243,7 @@ public final class LagMonitor implements Worker {
                         && place.age().compareTo(leaseLength) > 0);
     }
 
-    private Status.Lane classify(Lane lane, Pipeline pipeline, long now) {
+    private Status.Lane classify(Lane lane, UpstreamBacklogCalculator pipeline, long now) {
         State state = lagTrendClassifier(Resource.LaneResource.name(lane.lane()))
                 .classify(now, pipeline.level(lane), lane.age(), pipeline.isUpstreamDraining(lane));
         return new Status.Lane(
@@ -260,7 +260,7 @@ public final class LagMonitor implements Worker {
         return now - lastRelayPolls.computeIfAbsent(lane.lane(), first -> now) < relayTimeout;
     }
 
-    private Status.Child classify(Place place, Pipeline pipeline, Set<String> stuck, long now) {
+    private Status.Child classify(Place place, UpstreamBacklogCalculator pipeline, Set<String> stuck, long now) {
         Lag lag = lag(place, pipeline, now);
         Counts counts = place.cursor().counts();
         return new Status.Child(
@@ -282,14 +282,14 @@ public final class LagMonitor implements Worker {
                 place.drill());
     }
 
-    private Lag lag(Place place, Pipeline pipeline, long now) {
+    private Lag lag(Place place, UpstreamBacklogCalculator pipeline, long now) {
         Duration age = age(place, now);
         if (pipeline.waitsAtBarrier(place)) {
             // Only the earlier partitions show whether the child is stuck. The trend starts when they are finished.
             trends.remove(Resource.PartitionResource.name(place.child(), place.partition()));
         }
         State state = lagTrendClassifier(Resource.PartitionResource.name(place.child(), place.partition()))
-                .classify(now, Pipeline.level(place), age, pipeline.isUpstreamDraining(place));
+                .classify(now, UpstreamBacklogCalculator.level(place), age, pipeline.isUpstreamDraining(place));
         return new Lag(place.due() + place.ofHistory().unfilled(), age, state);
     }
 

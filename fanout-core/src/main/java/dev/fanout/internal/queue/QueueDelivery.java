@@ -64,7 +64,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
     private final CursorStoreAccess<T> cursorStoreAccess;
     private final Queues queues;
     private final Platform platform;
-    private final LaggingInstances laggingInstances;
+    private final InstanceCatchUpTracker instanceCatchUpTracker;
     private final InstanceFilterRetrier instanceFilterRetrier;
     private final QueueDepthLimiter queueDepthLimiter;
     private final BatchSizer batchSizer;
@@ -98,7 +98,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
                 platform,
                 deliveryFactory.settings().retryBackoff(),
                 deliveryFactory.settings().retryBackoffCap());
-        this.laggingInstances = new LaggingInstances(deliveryFactory.settings(), backoff);
+        this.instanceCatchUpTracker = new InstanceCatchUpTracker(deliveryFactory.settings(), backoff);
         this.instanceFilterRetrier =
                 new InstanceFilterRetrier(deliveryFactory, cursorState.partition(), queues.blocks(), backoff, platform);
         this.batchSizer = new BatchSizer(deliveryFactory.memoryBudget(), FIRST_BATCH);
@@ -120,11 +120,11 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
         if (seenInvalidations != cursorState.invalidations()) {
             horizon = Math.min(horizon, queues.horizon(deliveryFactory.attachment(), cursorState.partition()));
             seenInvalidations = cursorState.invalidations();
-            laggingInstances.invalidate();
+            instanceCatchUpTracker.invalidate();
             instanceFilterRetrier.invalidate();
             queueDepthLimiter.clear();
         }
-        laggingInstances.read(
+        instanceCatchUpTracker.read(
                 instanceCache.newest(), () -> queues.behind(deliveryFactory.attachment(), cursorState.partition()));
         instanceFilterRetrier.read();
         if (instanceCache.unregisteredFunctions().isEmpty()) {
@@ -168,7 +168,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
     private Collection<CachedInstance> candidatesAtCursor(LogRecord record, long cursor) {
         horizon = Math.max(horizon, record.position() + 1);
         return instanceCache.matching(record.event()).stream()
-                .filter(one -> laggingInstances.followsCursor(one, record.position(), cursor))
+                .filter(one -> instanceCatchUpTracker.followsCursor(one, record.position(), cursor))
                 .toList();
     }
 
@@ -193,7 +193,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
     }
 
     private void written(Advance step, EnqueuePlan enqueuePlan) {
-        laggingInstances.written(step.enqueued(), platform.nanoTime());
+        instanceCatchUpTracker.written(step.enqueued(), platform.nanoTime());
         instanceFilterRetrier.written(step.enqueued().blocks());
         reports.report(enqueuePlan, instanceCache);
         reports.lost(step.enqueued().lost(), instanceCache);
@@ -227,13 +227,13 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
     private NextStep catchUp() {
         long now = platform.nanoTime();
         long cursor = cursorState.cursor().position();
-        Map<Long, Behind> due = laggingInstances.due(instanceCache, queueDepthLimiter, cursor, now).stream()
+        Map<Long, Behind> due = instanceCatchUpTracker.due(instanceCache, queueDepthLimiter, cursor, now).stream()
                 .filter(one -> one.position() < cursor || cursor >= horizon || one.state() != State.CATCHING_UP)
                 .filter(this::canProceed)
                 .collect(Collectors.toMap(Behind::instance, one -> one));
-        Set<Long> gone = laggingInstances.removed(instanceCache);
+        Set<Long> gone = instanceCatchUpTracker.removed(instanceCache);
         if (due.isEmpty() && gone.isEmpty()) {
-            return laggingInstances.nextStep(cursor, now, this::canProceed);
+            return instanceCatchUpTracker.nextStep(cursor, now, this::canProceed);
         }
         try {
             batchSizer.recordDuration(catchUp(due, gone, cursor), platform.nanoTime() - now);
@@ -319,7 +319,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
             if (end == cursor && cursor >= horizon) {
                 joined.add(one.instance());
             } else {
-                behind.put(one.instance(), LaggingInstances.at(one, end, instanceCache));
+                behind.put(one.instance(), InstanceCatchUpTracker.at(one, end, instanceCache));
             }
         }
         return new Enqueued(

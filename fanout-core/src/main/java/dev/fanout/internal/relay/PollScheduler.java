@@ -25,7 +25,7 @@ import java.util.OptionalLong;
  * <p>ASLEEP: the relay polls on a notification, a local signal or the backstop interval. It publishes without leaving
  * this state, because the lock stayed free and the next appender notifies again. One poll per commit gives the lowest
  * latency and wastes no statement. The relay becomes AWAKE when those polls take {@link #WAKE_SHARE} of its time ({@link
- * PublishLoad}), when a batch is full, or when appenders evidently do not notify.
+ * RelayUtilizationEstimator}), when a batch is full, or when appenders evidently do not notify.
  *
  * <p>The relay MUST NOT sleep unless it has held and released the lock itself. A dead node's backend may still hold the
  * lock, and appends would then go unnoticed. Until it gets the lock, the relay stays AWAKE and polls, with backoff when
@@ -72,7 +72,7 @@ final class PollScheduler {
     private final Settings settings;
     private final Wakes wakes;
     private final int lane;
-    private final PublishLoad load;
+    private final RelayUtilizationEstimator load;
 
     private PollState pollState = PollState.AWAKE;
     private long horizon;
@@ -86,7 +86,8 @@ final class PollScheduler {
         this.settings = settings;
         this.wakes = wakes;
         this.lane = lane;
-        this.load = new PublishLoad(min(LOAD_WINDOW, settings.awakeFor().multipliedBy(3)), now);
+        this.load = new RelayUtilizationEstimator(
+                min(LOAD_WINDOW, settings.awakeFor().multipliedBy(3)), now);
         this.lastRows = now;
         this.lastBusy = now;
     }

@@ -2,7 +2,7 @@
 package dev.fanout.internal.runtime;
 
 import dev.fanout.FanoutException;
-import dev.fanout.internal.json.JacksonFailures;
+import dev.fanout.internal.json.JacksonExceptionRedactor;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -95,7 +95,7 @@ public final class SanitizingLogger {
                 boolean unchanged = text.equals(original.toString());
                 Throwable cause = original.getCause();
                 if (cause != null) {
-                    copy.initCause(safe(cause, classOnly || JacksonFailures.isJackson(original)));
+                    copy.initCause(safe(cause, classOnly || JacksonExceptionRedactor.isJackson(original)));
                     unchanged &= copy.getCause() == cause;
                 }
                 for (Throwable suppressed : original.getSuppressed()) {

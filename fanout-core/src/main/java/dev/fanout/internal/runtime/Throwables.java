@@ -2,7 +2,7 @@
 package dev.fanout.internal.runtime;
 
 import dev.fanout.CodecException;
-import dev.fanout.internal.json.JacksonFailures;
+import dev.fanout.internal.json.JacksonExceptionRedactor;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -26,10 +26,10 @@ public final class Throwables {
      */
     public static String text(Throwable cause) {
         try {
-            if (JacksonFailures.isJackson(cause)) {
-                return cause.getClass().getName() + ": " + JacksonFailures.describe(cause);
+            if (JacksonExceptionRedactor.isJackson(cause)) {
+                return cause.getClass().getName() + ": " + JacksonExceptionRedactor.describe(cause);
             }
-            return JacksonFailures.withoutCopiedMessage(redacted(String.valueOf(cause.toString()), cause));
+            return JacksonExceptionRedactor.withoutCopiedMessage(redacted(String.valueOf(cause.toString()), cause));
         } catch (Throwable broken) {
             return cause.getClass().getName();
         }
@@ -38,13 +38,13 @@ public final class Throwables {
     /** Replaces the messages of a Jackson exception in the chain, and of its causes, wherever the text repeats them. */
     private static String redacted(String text, Throwable wrapper) {
         List<Throwable> fromJackson = chain(wrapper).stream()
-                .dropWhile(link -> !JacksonFailures.isJackson(link))
+                .dropWhile(link -> !JacksonExceptionRedactor.isJackson(link))
                 .toList();
         for (Throwable link : fromJackson) {
             for (String message :
-                    List.of(Objects.toString(link.getMessage(), ""), JacksonFailures.originalMessage(link))) {
+                    List.of(Objects.toString(link.getMessage(), ""), JacksonExceptionRedactor.originalMessage(link))) {
                 if (!message.isEmpty() && text.contains(message)) {
-                    String description = JacksonFailures.describe(fromJackson.get(0));
+                    String description = JacksonExceptionRedactor.describe(fromJackson.get(0));
                     // A CodecException already holds the description, which may include a harmless message.
                     return description.contains(message) ? text : text.replace(message, description);
                 }

@@ -10,7 +10,7 @@ import dev.fanout.Payload;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
-import dev.fanout.internal.append.InterceptorChain;
+import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.upcast.Upcasters;
@@ -27,7 +27,7 @@ import java.util.function.Predicate;
  * @param instanceFilters the factories of queue instances' filter functions, by name
  * @param nodeName this node's display name
  * @param warnings limits warnings that can occur once per entity
- * @param interceptorChain run around appends and calls of user code
+ * @param fanoutInterceptorChain run around appends and calls of user code
  * @param <T> the store's transaction handle
  */
 public record EngineConfig<T>(
@@ -43,7 +43,7 @@ public record EngineConfig<T>(
         FanoutListener listener,
         String nodeName,
         WarningThrottle warnings,
-        InterceptorChain interceptorChain) {
+        FanoutInterceptorChain fanoutInterceptorChain) {
 
     /** Copies the collections. */
     public EngineConfig {

@@ -45,8 +45,10 @@ class CursorWorkerTest {
     private static final Lease LEASE = new Lease("child/search/0", 1, 1);
 
     private final TestPlatform platform = new TestPlatform();
-    private final Settings settings =
-            Settings.defaults().retryBackoff(Duration.ofSeconds(10)).slabRecords(4).checkpointInterval(Duration.ZERO);
+    private final Settings settings = Settings.defaults()
+            .retryBackoff(Duration.ofSeconds(10))
+            .slabRecords(4)
+            .checkpointInterval(Duration.ZERO);
     private final LogCache logCache = new LogCache(settings);
     private final ListedStore store = new ListedStore(platform);
     private final ListedLog log = store.log;

@@ -19,17 +19,20 @@ class LaggingInstancesTest {
 
     private static final Duration BACKOFF = Duration.ofSeconds(1);
 
-    private final LaggingInstances laggingInstances =
-            new LaggingInstances(Settings.defaults(), new Backoff(new TestPlatform(), BACKOFF, BACKOFF));
+    private final InstanceCatchUpTracker instanceCatchUpTracker =
+            new InstanceCatchUpTracker(Settings.defaults(), new Backoff(new TestPlatform(), BACKOFF, BACKOFF));
 
     @Test
     void an_instance_that_failed_ahead_of_the_cursor_is_not_polled_until_the_cursor_arrives() {
         Behind failed = new Behind(1, 5, State.FAILING, 0, 1, "the filter failed");
-        laggingInstances.written(new Enqueued(List.of(), List.of(failed), Set.of()), 0);
+        instanceCatchUpTracker.written(new Enqueued(List.of(), List.of(failed), Set.of()), 0);
         long afterBackoff = BACKOFF.multipliedBy(10).toNanos();
 
-        assertThat(laggingInstances.nextStep(4, afterBackoff, instance -> true)).isEqualTo(NextStep.ON_SIGNAL);
-        assertThat(laggingInstances.nextStep(5, afterBackoff, instance -> true).nanos())
+        assertThat(instanceCatchUpTracker.nextStep(4, afterBackoff, instance -> true))
+                .isEqualTo(NextStep.ON_SIGNAL);
+        assertThat(instanceCatchUpTracker
+                        .nextStep(5, afterBackoff, instance -> true)
+                        .nanos())
                 .isZero();
     }
 }

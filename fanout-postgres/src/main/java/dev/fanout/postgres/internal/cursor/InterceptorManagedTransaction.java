@@ -51,14 +51,15 @@ final class InterceptorManagedTransaction {
     }
 
     private final Connection connection;
-    private final IdleInTransactionTimer idleInTransactionTimer;
+    private final IdleInTransactionStopwatch idleInTransactionStopwatch;
     private final Steps steps;
     private State state = State.NEW;
     private @Nullable Exception failure;
 
-    InterceptorManagedTransaction(Connection connection, IdleInTransactionTimer idleInTransactionTimer, Steps steps) {
+    InterceptorManagedTransaction(
+            Connection connection, IdleInTransactionStopwatch idleInTransactionStopwatch, Steps steps) {
         this.connection = connection;
-        this.idleInTransactionTimer = idleInTransactionTimer;
+        this.idleInTransactionStopwatch = idleInTransactionStopwatch;
         this.steps = steps;
     }
 
@@ -142,7 +143,7 @@ final class InterceptorManagedTransaction {
         private final Runnable afterEvent;
 
         ProjectionConnection(Runnable afterEvent) {
-            super(connection, idleInTransactionTimer);
+            super(connection, idleInTransactionStopwatch);
             this.afterEvent = afterEvent;
         }
 
@@ -156,7 +157,7 @@ final class InterceptorManagedTransaction {
     private final class ManagedConnection extends NoCommitConnectionProxy {
 
         ManagedConnection() {
-            super(connection, idleInTransactionTimer);
+            super(connection, idleInTransactionStopwatch);
         }
 
         @Override

@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
  * silently lose its writes while the cursor advances, and a commit would store them without the cursor. Savepoints are
  * allowed.
  *
- * <p>Statements are proxied too: they report their execution to the {@link IdleInTransactionTimer}, and return the guarded
+ * <p>Statements are proxied too: they report their execution to the {@link IdleInTransactionStopwatch}, and return the guarded
  * connection from {@code getConnection}.
  */
 class NoCommitConnectionProxy implements InvocationHandler {
 
     private final Connection connection;
-    private final IdleInTransactionTimer idleInTransactionTimer;
+    private final IdleInTransactionStopwatch idleInTransactionStopwatch;
 
-    NoCommitConnectionProxy(Connection connection, IdleInTransactionTimer idleInTransactionTimer) {
+    NoCommitConnectionProxy(Connection connection, IdleInTransactionStopwatch idleInTransactionStopwatch) {
         this.connection = connection;
-        this.idleInTransactionTimer = idleInTransactionTimer;
+        this.idleInTransactionStopwatch = idleInTransactionStopwatch;
     }
 
     /** Returns the guarded connection. It is {@link Flushable} if this handler is. */
@@ -39,8 +39,8 @@ class NoCommitConnectionProxy implements InvocationHandler {
     }
 
     /** Returns the timer of a connection that {@link #proxy} returned. */
-    static IdleInTransactionTimer idleTimerOf(Connection guarded) {
-        return ((NoCommitConnectionProxy) Proxy.getInvocationHandler(guarded)).idleInTransactionTimer;
+    static IdleInTransactionStopwatch idleTimerOf(Connection guarded) {
+        return ((NoCommitConnectionProxy) Proxy.getInvocationHandler(guarded)).idleInTransactionStopwatch;
     }
 
     static SQLException forbiddenCall(String call) {
@@ -120,11 +120,11 @@ class NoCommitConnectionProxy implements InvocationHandler {
             if (!name.startsWith("execute")) {
                 return forward(statement, method, arguments);
             }
-            idleInTransactionTimer.statementStarted();
+            idleInTransactionStopwatch.statementStarted();
             try {
                 return forward(statement, method, arguments);
             } finally {
-                idleInTransactionTimer.statementFinished();
+                idleInTransactionStopwatch.statementFinished();
             }
         };
     }

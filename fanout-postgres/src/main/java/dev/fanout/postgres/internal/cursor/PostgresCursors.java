@@ -229,13 +229,14 @@ public final class PostgresCursors implements Cursors<Connection> {
             begin.execute();
         }
         limit.useForApplication(storeContext.settings().handlerTimeout());
-        IdleInTransactionTimer idleInTransactionTimer = new IdleInTransactionTimer(storeContext.idleLimit());
+        IdleInTransactionStopwatch idleInTransactionStopwatch =
+                new IdleInTransactionStopwatch(storeContext.idleLimit());
         if (interceptor == null) {
             writeCheckpoint(
                     connection,
                     limit,
-                    idleInTransactionTimer,
-                    runDelivery(new NoCommitConnectionProxy(connection, idleInTransactionTimer).proxy(), delivery));
+                    idleInTransactionStopwatch,
+                    runDelivery(new NoCommitConnectionProxy(connection, idleInTransactionStopwatch).proxy(), delivery));
             return true;
         }
         InterceptorManagedTransaction.Steps steps = new InterceptorManagedTransaction.Steps() {
@@ -248,7 +249,7 @@ public final class PostgresCursors implements Cursors<Connection> {
 
             @Override
             public void beforeCommit() {
-                writeCheckpoint(connection, limit, idleInTransactionTimer, Objects.requireNonNull(advance));
+                writeCheckpoint(connection, limit, idleInTransactionStopwatch, Objects.requireNonNull(advance));
                 // Cancelling the commit would expose the data before a synchronous standby has it.
                 cancel.disarm();
             }
@@ -258,18 +259,18 @@ public final class PostgresCursors implements Cursors<Connection> {
                 limit.useForApplication(storeContext.settings().handlerTimeout());
             }
         };
-        new InterceptorManagedTransaction(connection, idleInTransactionTimer, steps)
-                .run(interceptor, lost -> translateFailure(lost, true, idleInTransactionTimer.hasExpired()));
+        new InterceptorManagedTransaction(connection, idleInTransactionStopwatch, steps)
+                .run(interceptor, lost -> translateFailure(lost, true, idleInTransactionStopwatch.hasExpired()));
         return true;
     }
 
     private void writeCheckpoint(
             Connection connection,
             NetworkTimeout limit,
-            IdleInTransactionTimer idleInTransactionTimer,
+            IdleInTransactionStopwatch idleInTransactionStopwatch,
             Advance advance) {
         boolean wasClosed = false;
-        boolean idleExpired = idleInTransactionTimer.hasExpired();
+        boolean idleExpired = idleInTransactionStopwatch.hasExpired();
         try {
             wasClosed = connection.isClosed();
             limit.useForEngine();
@@ -309,7 +310,8 @@ public final class PostgresCursors implements Cursors<Connection> {
                     cancel.disarm();
                 }
             };
-            new InterceptorManagedTransaction(connection, new IdleInTransactionTimer(storeContext.idleLimit()), steps)
+            new InterceptorManagedTransaction(
+                            connection, new IdleInTransactionStopwatch(storeContext.idleLimit()), steps)
                     .run(interceptor, lost -> SqlFailures.of(what, lost));
             return true;
         });

@@ -283,6 +283,6 @@ public final class PostgresQueueInstances implements Queues {
 
     @Override
     public Blocks blocks() {
-        return new PostgresBlockedEntities(storeContext);
+        return new PostgresFilterBlockedEntities(storeContext);
     }
 }

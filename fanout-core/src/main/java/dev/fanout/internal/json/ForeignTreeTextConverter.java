@@ -6,12 +6,12 @@ import dev.fanout.CodecException;
 import java.util.Objects;
 
 /** Converts between JSON text and the tree model of the Jackson version that the codec does not use. */
-final class JacksonTreeConverter {
+final class ForeignTreeTextConverter {
 
     static final String JACKSON2_NODE = "com.fasterxml.jackson.databind.JsonNode";
     static final String JACKSON3_NODE = "tools.jackson.databind.JsonNode";
 
-    private JacksonTreeConverter() {}
+    private ForeignTreeTextConverter() {}
 
     static String write(Object node) {
         try {

@@ -7,7 +7,7 @@ import java.time.Duration;
  * Estimates the duration of a publication, and the share of its time that a relay would spend publishing if it polled
  * once per commit. The share is an exponentially weighted moving average. All times are in nanoseconds.
  */
-final class PublishLoad {
+final class RelayUtilizationEstimator {
 
     /** The lower bound of the estimate. It makes a high commit rate count as load even if polls take no time. */
     static final long MIN_COST = Duration.ofNanos(500_000).toNanos();
@@ -20,7 +20,7 @@ final class PublishLoad {
     private double share;
     private long updatedAt;
 
-    PublishLoad(Duration window, long now) {
+    RelayUtilizationEstimator(Duration window, long now) {
         this.window = (double) window.toNanos();
         this.updatedAt = now;
     }

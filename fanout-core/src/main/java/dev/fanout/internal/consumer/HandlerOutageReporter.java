@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
-import dev.fanout.internal.lag.StoredConsumerOutages;
+import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
@@ -10,15 +10,15 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /** Logs, and publishes to the status, that nothing succeeds in one consumer. For use by one thread at a time. */
-final class ConsumerOutageReporter {
+final class HandlerOutageReporter {
 
-    private static final SanitizingLogger LOG = SanitizingLogger.of(ConsumerOutageReporter.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(HandlerOutageReporter.class);
 
     /** Long enough for a {@link UntriedItemProbe} to get past a few dozen poison items without a warning. */
     private static final long WARN_AFTER = Duration.ofSeconds(5).toNanos();
 
     private final String queue;
-    private final StoredConsumerOutages storedConsumerOutages;
+    private final HandlerOutageStatusStore handlerOutageStatusStore;
     private final long reportAfter;
     private final WarningThrottle warnings;
     private final Platform platform;
@@ -30,14 +30,14 @@ final class ConsumerOutageReporter {
     private long checkAt;
     private String cause = "";
 
-    ConsumerOutageReporter(
+    HandlerOutageReporter(
             String queue,
-            StoredConsumerOutages storedConsumerOutages,
+            HandlerOutageStatusStore handlerOutageStatusStore,
             Duration late,
             WarningThrottle warnings,
             Platform platform) {
         this.queue = queue;
-        this.storedConsumerOutages = storedConsumerOutages;
+        this.handlerOutageStatusStore = handlerOutageStatusStore;
         this.reportAfter = AsyncCalls.nanos(late);
         this.warnings = warnings;
         this.platform = platform;
@@ -89,9 +89,9 @@ final class ConsumerOutageReporter {
             }
             if (failing && elapsed >= reportAfter) {
                 reported = true;
-                storedConsumerOutages.report(queue, Duration.ofNanos(elapsed), cause);
+                handlerOutageStatusStore.report(queue, Duration.ofNanos(elapsed), cause);
             } else if (reported) {
-                storedConsumerOutages.clear(queue);
+                handlerOutageStatusStore.clear(queue);
                 reported = false;
             }
         } catch (RuntimeException failure) {
@@ -100,7 +100,7 @@ final class ConsumerOutageReporter {
         }
         long now = platform.nanoTime();
         long untilLate = since + reportAfter - now;
-        long refresh = StoredConsumerOutages.REFRESH.toNanos();
+        long refresh = HandlerOutageStatusStore.REFRESH.toNanos();
         checkAt = now + (untilLate > 0 ? Math.min(untilLate, refresh) : refresh);
     }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Uses reflection, because either version may be absent, and the exception may come from the application's own
  * mapper in another class loader.
  */
-public final class JacksonFailures {
+public final class JacksonExceptionRedactor {
 
     private static final List<String> ROOT_CLASSES =
             List.of("com.fasterxml.jackson.core.JsonProcessingException", "tools.jackson.core.JacksonException");
@@ -58,7 +58,7 @@ public final class JacksonFailures {
     private static final Pattern TRAILER =
             Pattern.compile("\n at \\[(?:Source: |No location)|\\(through reference chain: ");
 
-    private JacksonFailures() {}
+    private JacksonExceptionRedactor() {}
 
     /** Returns whether an exception belongs to Jackson 2 or 3. */
     public static boolean isJackson(Throwable failure) {

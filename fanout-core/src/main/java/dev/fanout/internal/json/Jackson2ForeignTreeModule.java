@@ -18,12 +18,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Lets Jackson 2 read and write Jackson 3 trees, which it would otherwise treat as beans. */
-final class Jackson2TreeBridge extends SimpleModule {
+final class Jackson2ForeignTreeModule extends SimpleModule {
 
     private static final long serialVersionUID = 1L;
 
-    Jackson2TreeBridge() {
-        super(Jackson2TreeBridge.class.getName());
+    Jackson2ForeignTreeModule() {
+        super(Jackson2ForeignTreeModule.class.getName());
     }
 
     @Override
@@ -45,14 +45,14 @@ final class Jackson2TreeBridge extends SimpleModule {
     }
 
     private static boolean isForeign(JavaType type) {
-        return Codecs.isSubclass(type.getRawClass(), JacksonTreeConverter.JACKSON3_NODE);
+        return Codecs.isSubclass(type.getRawClass(), ForeignTreeTextConverter.JACKSON3_NODE);
     }
 
     private static final class Jackson2TreeSerializer extends JsonSerializer<Object> {
 
         @Override
         public void serialize(Object node, JsonGenerator generator, SerializerProvider provider) throws IOException {
-            generator.writeRawValue(JacksonTreeConverter.write(node));
+            generator.writeRawValue(ForeignTreeTextConverter.write(node));
         }
     }
 
@@ -66,7 +66,7 @@ final class Jackson2TreeBridge extends SimpleModule {
 
         @Override
         public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
-            return JacksonTreeConverter.read(context.readTree(parser).toString(), type);
+            return ForeignTreeTextConverter.read(context.readTree(parser).toString(), type);
         }
     }
 }

@@ -19,14 +19,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the registered interceptors around a call, and keeps their failures from changing its result. */
-public final class InterceptorChain {
+public final class FanoutInterceptorChain {
 
-    private static final SanitizingLogger LOG = SanitizingLogger.of(InterceptorChain.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(FanoutInterceptorChain.class);
 
     private final List<FanoutInterceptor> interceptors;
     private final WarningThrottle warnings;
 
-    public InterceptorChain(List<FanoutInterceptor> interceptors, WarningThrottle warnings) {
+    public FanoutInterceptorChain(List<FanoutInterceptor> interceptors, WarningThrottle warnings) {
         this.interceptors = List.copyOf(interceptors);
         this.warnings = warnings;
     }

@@ -7,7 +7,7 @@ import java.time.Duration;
  * Measures how long a projection's transaction has been idle, because the server closes the connection after the idle
  * timeout. Time spent in a statement does not count. Thread-safe.
  */
-final class IdleInTransactionTimer {
+final class IdleInTransactionStopwatch {
 
     private final long limit;
     private int running;
@@ -15,7 +15,7 @@ final class IdleInTransactionTimer {
     private boolean expired;
 
     /** Starts the timer. {@code limit} is the server's idle-in-transaction timeout. */
-    IdleInTransactionTimer(Duration limit) {
+    IdleInTransactionStopwatch(Duration limit) {
         this.limit = limit.toNanos();
     }
 

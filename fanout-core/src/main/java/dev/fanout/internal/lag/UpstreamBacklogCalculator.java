@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * Relates the lags of one reading to each other. An event passes through a lane and then a child. If that child
  * forwards to a child stream, the event passes through that stream's lane and children too.
  */
-final class Pipeline {
+final class UpstreamBacklogCalculator {
 
     private final Layout layout;
     private final Reading reading;
@@ -34,7 +34,7 @@ final class Pipeline {
      *
      * @param draining whether a resource has a late backlog that is shrinking
      */
-    Pipeline(Layout layout, Reading reading, Predicate<String> draining) {
+    UpstreamBacklogCalculator(Layout layout, Reading reading, Predicate<String> draining) {
         this.layout = layout;
         this.reading = reading;
         this.draining = draining;

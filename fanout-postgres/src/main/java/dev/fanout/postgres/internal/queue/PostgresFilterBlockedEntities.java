@@ -20,14 +20,14 @@ import java.util.List;
 import java.util.Optional;
 
 /** Reads and unparks entities that are blocked for a queue instance. Owners write them through {@link EnqueueStatementCollector}. */
-record PostgresBlockedEntities(StoreContext storeContext) implements Blocks {
+record PostgresFilterBlockedEntities(StoreContext storeContext) implements Blocks {
 
     @Override
     public List<Block> of(String queue, int partition) {
         return storeContext.connectionRunner().autocommit("reading blocked entities", connection -> {
             try (PreparedStatement statement = prepare(connection, "jdbc/plan-by-index", "queue/read-blocks")) {
                 Parameters.of(statement).add(queue).add(partition);
-                return MultiResults.of(statement).skip(1).all(PostgresBlockedEntities::block);
+                return MultiResults.of(statement).skip(1).all(PostgresFilterBlockedEntities::block);
             }
         });
     }

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  * FilterRetryState}) → catching up from where it fell behind → at the cursor. An instance registered with an earlier
  * start begins as catching up.
  */
-final class LaggingInstances {
+final class InstanceCatchUpTracker {
 
     /** How many saturated instances to recount at once. */
     private static final int RECOUNT_BATCH_SIZE = 1_000;
@@ -39,7 +39,7 @@ final class LaggingInstances {
 
     private long known = -1;
 
-    LaggingInstances(Settings settings, Backoff backoff) {
+    InstanceCatchUpTracker(Settings settings, Backoff backoff) {
         this.settings = settings;
 
         this.backoff = backoff;

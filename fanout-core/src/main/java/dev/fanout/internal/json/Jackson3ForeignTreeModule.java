@@ -18,12 +18,12 @@ import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.Serializers;
 
 /** Lets Jackson 3 read and write Jackson 2 trees, which it would otherwise treat as beans. */
-final class Jackson3TreeBridge extends SimpleModule {
+final class Jackson3ForeignTreeModule extends SimpleModule {
 
     private static final long serialVersionUID = 1L;
 
-    Jackson3TreeBridge() {
-        super(Jackson3TreeBridge.class.getName());
+    Jackson3ForeignTreeModule() {
+        super(Jackson3ForeignTreeModule.class.getName());
     }
 
     @Override
@@ -50,14 +50,14 @@ final class Jackson3TreeBridge extends SimpleModule {
     }
 
     private static boolean isForeign(Class<?> type) {
-        return Codecs.isSubclass(type, JacksonTreeConverter.JACKSON2_NODE);
+        return Codecs.isSubclass(type, ForeignTreeTextConverter.JACKSON2_NODE);
     }
 
     private static final class Jackson3TreeSerializer extends ValueSerializer<Object> {
 
         @Override
         public void serialize(Object node, JsonGenerator generator, SerializationContext context) {
-            generator.writeRawValue(JacksonTreeConverter.write(node));
+            generator.writeRawValue(ForeignTreeTextConverter.write(node));
         }
     }
 
@@ -71,7 +71,7 @@ final class Jackson3TreeBridge extends SimpleModule {
 
         @Override
         public Object deserialize(JsonParser parser, DeserializationContext context) {
-            return JacksonTreeConverter.read(context.readTree(parser).toString(), type);
+            return ForeignTreeTextConverter.read(context.readTree(parser).toString(), type);
         }
     }
 }

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * {@link #REFRESH}. A report that is not repeated, because the consumer's process has died, expires on the reader's
  * monotonic clock. Safe for use by many threads.
  */
-public final class StoredConsumerOutages {
+public final class HandlerOutageStatusStore {
 
     /** How often a starved consumer repeats its report. */
     public static final Duration REFRESH = Duration.ofSeconds(10);
@@ -33,7 +33,7 @@ public final class StoredConsumerOutages {
 
     private record Report(Status.Failure failure, long firstSeen) {}
 
-    public StoredConsumerOutages(Store<?> store) {
+    public HandlerOutageStatusStore(Store<?> store) {
         this.store = store;
     }
 

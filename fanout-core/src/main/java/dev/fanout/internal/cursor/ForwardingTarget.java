@@ -11,4 +11,4 @@ import java.util.function.Function;
  * @param route computes the destination of an event
  * @param written signals that new outbox rows are committed
  */
-public record StreamForwarding(Function<Event, Route> route, Runnable written) {}
+public record ForwardingTarget(Function<Event, Route> route, Runnable written) {}

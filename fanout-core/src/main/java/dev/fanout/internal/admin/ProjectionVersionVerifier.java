@@ -34,7 +34,7 @@ import java.util.Set;
  * <p>Deliveries continue meanwhile. MUST read a gate before querying the derived store: the effect precedes the gate,
  * so a correct store holds at least that version. An apparent mismatch is dropped if its gate has moved since.
  */
-final class ProjectionVerifier {
+final class ProjectionVersionVerifier {
 
     private static final int PAGE_SIZE = 1_000;
 
@@ -49,7 +49,7 @@ final class ProjectionVerifier {
     private final boolean isMarked;
     private final Inventory inventory;
 
-    ProjectionVerifier(Store<?> store, Stored child, Inventory inventory) {
+    ProjectionVersionVerifier(Store<?> store, Stored child, Inventory inventory) {
         this.store = store;
         this.child = child.attachment();
         this.isMarked = child.needsRebuild();
