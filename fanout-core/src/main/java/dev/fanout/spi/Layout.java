@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi;
 
+import dev.fanout.EntityRef;
 import dev.fanout.Rebuild;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
@@ -136,10 +137,36 @@ public record Layout(
          */
         public void checkPartitions(int declared) {
             if (declared != partitions && !isRepartitioned()) {
-                throw new StartRefusedException("stream '" + name + "': stored partitions " + partitions + ", declared "
+                throw new StartRefusedException("stream " + name + " is stored with partitions=" + partitions
+                        + " and declared with partitions="
                         + declared + "; stored settings win: declare the same, or first call repartition(\"" + name
                         + "\", " + declared + ") in a process that declares " + partitions + " or omits the stream");
             }
+        }
+
+        /**
+         * Returns the hash by which an entity is partitioned. It is part of the stored format and never changes.
+         *
+         * @param entity the entity
+         * @param partitioner whether to hash the whole reference or only its tenant
+         * @return the 64-bit hash
+         */
+        public static long hash(EntityRef entity, Partitioner partitioner) {
+            return switch (partitioner) {
+                case ENTITY -> PartitionHash.hash(entity);
+                case TENANT -> PartitionHash.hash(entity.tenant());
+            };
+        }
+
+        /**
+         * Returns an entity's partition.
+         *
+         * @param entity the entity
+         * @param set one of this stream's partition sets
+         * @return a partition of that set
+         */
+        public int partition(EntityRef entity, PartitionSet set) {
+            return set.first() + (int) Long.remainderUnsigned(hash(entity, partitioner), set.size());
         }
 
         /**

@@ -237,10 +237,9 @@ public final class AppliedAwaiter<T> {
             return layout.attachment(child.name())
                     .map(attachment -> new Awaited(
                             child.name(),
-                            PartitionFunction.partition(
-                                    appended.entity(),
-                                    layout.stream(attachment.stream()).orElseThrow(),
-                                    layout.reading(attachment)),
+                            layout.stream(attachment.stream())
+                                    .orElseThrow()
+                                    .partition(appended.entity(), layout.reading(attachment)),
                             PartitionFunction.hash(appended.entity()),
                             appended.version()));
         }

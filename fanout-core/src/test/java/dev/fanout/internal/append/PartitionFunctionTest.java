@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.EntityRef;
 import dev.fanout.StreamSpec;
+import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.internal.runtime.Randomly;
 import dev.fanout.spi.Layout;
 import java.time.Duration;
@@ -34,7 +35,7 @@ class PartitionFunctionTest {
                 1, "archive", Set.of(), partitions, 0, StreamSpec.Partitioner.TENANT, Duration.ofDays(7));
 
         assertThat(PartitionFunction.hash(entity)).isEqualTo(Long.parseUnsignedLong(entityHash, 16));
-        assertThat(PartitionFunction.hash(tenant)).isEqualTo(Long.parseUnsignedLong(tenantHash, 16));
+        assertThat(Layout.Stream.hash(entity, Partitioner.TENANT)).isEqualTo(Long.parseUnsignedLong(tenantHash, 16));
         assertThat(PartitionFunction.partition(entity, partitions)).isEqualTo(byEntity);
         assertThat(PartitionFunction.partition(entity, tenants)).isEqualTo(byTenant);
     }

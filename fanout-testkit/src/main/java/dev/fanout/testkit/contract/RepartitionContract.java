@@ -10,7 +10,6 @@ import dev.fanout.Queue.State;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
-import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Blocks.Block;
 import dev.fanout.spi.Cursors.Advance;
@@ -268,7 +267,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
     }
 
     private int partitionOf(String id) {
-        return PartitionFunction.partition(AppendBuilder.asset(id), stream());
+        return stream().partition(AppendBuilder.asset(id), stream().currentSet());
     }
 
     private Attachment attach(String name, boolean fromBeginning, Duration delay) {

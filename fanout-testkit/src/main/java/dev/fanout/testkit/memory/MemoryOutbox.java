@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Frontier;
@@ -95,8 +94,7 @@ final class MemoryOutbox implements Outbox {
         return database.layout.stream(outboxRow.to().stream())
                 .filter(Layout.Stream::isRepartitioned)
                 .map(stream -> new StreamPartition(
-                        stream.no(),
-                        PartitionFunction.partition(outboxRow.event().entity(), stream)))
+                        stream.no(), stream.partition(outboxRow.event().entity(), stream.currentSet())))
                 .orElse(outboxRow.to());
     }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.PartitionSet;
@@ -82,8 +81,8 @@ final class MemoryRepartitioning implements Repartitioning {
     /** Makes an attachment read a partition set, and moves its parked and blocked entities there. */
     static void enter(MemoryDatabase database, Attachment attachment, int set) {
         Layout.Stream stream = database.layout.stream(attachment.stream()).orElseThrow();
-        LongToIntFunction partitionOf = entity ->
-                PartitionFunction.partition(database.entities.name(entity).orElseThrow(), stream, stream.set(set));
+        LongToIntFunction partitionOf =
+                entity -> stream.partition(database.entities.name(entity).orElseThrow(), stream.set(set));
         database.layout.setReading(attachment, set);
         database.parked.move(attachment, partitionOf);
         database.queues

@@ -4,7 +4,6 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.InstanceSpec;
-import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
@@ -37,7 +36,8 @@ final class LogModel {
     /** Records a published entry, and checks that it is in its entity's partition of the stream's current set. */
     void published(Entry entry) {
         entities.put(entry.entityNo(), entry.entity());
-        int expected = PartitionFunction.partition(entry.entity(), stream(entry.log().stream()));
+        Layout.Stream stream = stream(entry.log().stream());
+        int expected = stream.partition(entry.entity(), stream.currentSet());
         if (entry.log().partition() != expected) {
             violations.violated(Invariant.ENTITY_ORDER, entry + " belongs in partition " + expected);
         }

@@ -5,7 +5,6 @@ import dev.fanout.Appended;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Rebuild;
-import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.Attachments.State;
 import dev.fanout.spi.Attachments.Stored;
 import dev.fanout.spi.Cursors.Advance;
@@ -194,7 +193,7 @@ final class Model {
         owner.entities().forEach((no, entityModel) -> {
             if (!entityModel.parked.isEmpty()) {
                 EntityRef entity = logModel.entity(no).orElseGet(() -> Objects.requireNonNull(entityModel.entity));
-                owner.move(entityModel, PartitionFunction.partition(entity, stream, stream.set(set + 1)));
+                owner.move(entityModel, stream.partition(entity, stream.set(set + 1)));
             }
         });
     }

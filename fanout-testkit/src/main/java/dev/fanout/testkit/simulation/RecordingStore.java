@@ -3,7 +3,6 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
-import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Cursors;
@@ -77,9 +76,7 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
         return set == null
                 ? null
                 : ownerships.get(LeaseModel.resource(
-                        attachment,
-                        PartitionFunction.partition(
-                                entity, layout.stream(stream).orElseThrow(), set)));
+                        attachment, layout.stream(stream).orElseThrow().partition(entity, set)));
     }
 
     /** Notifies the model that attachments may have changed. */
