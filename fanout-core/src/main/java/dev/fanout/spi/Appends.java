@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Appends events inside the application's own transaction. An append never commits, rolls back or opens a connection,
@@ -103,8 +104,23 @@ public interface Appends<T> {
      * @param lane the lane (outbox shard) that publishes the event
      * @param stream the stream number
      * @param partition the partition of the stream
+     * @param set the partition set that the partition was computed for, so that a store need not hash the entity again
+     *     while a set of this size is current; null if the stream is not known to be {@linkplain Repartitioning
+     *     repartitioned}
      */
-    record Route(int lane, int stream, int partition) {}
+    record Route(int lane, int stream, int partition, Layout.@Nullable PartitionSet set) {
+
+        /**
+         * Creates a route to a stream that is not known to be repartitioned.
+         *
+         * @param lane the lane that publishes the event
+         * @param stream the stream number
+         * @param partition the partition of the stream
+         */
+        public Route(int lane, int stream, int partition) {
+            this(lane, stream, partition, null);
+        }
+    }
 
     /** The result of one append in a batch. */
     sealed interface Result {

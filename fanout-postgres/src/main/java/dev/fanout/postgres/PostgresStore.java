@@ -7,6 +7,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.postgres.internal.append.PostgresAppends;
 import dev.fanout.postgres.internal.cluster.PostgresLagStore;
 import dev.fanout.postgres.internal.cluster.PostgresLeases;
+import dev.fanout.postgres.internal.cluster.PostgresRepartitioning;
 import dev.fanout.postgres.internal.cursor.PostgresCursors;
 import dev.fanout.postgres.internal.cursor.PostgresParked;
 import dev.fanout.postgres.internal.erasure.PostgresErasures;
@@ -40,6 +41,7 @@ import dev.fanout.spi.Outbox;
 import dev.fanout.spi.Parked;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Queues;
+import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Tenants;
@@ -86,6 +88,7 @@ public final class PostgresStore implements Store<Connection> {
     private final PostgresCursors cursors;
     private final PostgresParked parked;
     private final PostgresAttachments attachments;
+    private final PostgresRepartitioning repartitioning;
     private final PostgresQueueInstances queues;
     private final PostgresClaims claims;
     private final PostgresRetention retention;
@@ -112,6 +115,7 @@ public final class PostgresStore implements Store<Connection> {
         this.cursors = new PostgresCursors(storeContext, settings.deliveries(), interceptor);
         this.parked = new PostgresParked(storeContext);
         this.attachments = new PostgresAttachments(storeContext);
+        this.repartitioning = new PostgresRepartitioning(storeContext);
         this.queues = new PostgresQueueInstances(storeContext);
         this.claims = new PostgresClaims(storeContext);
         this.retention = new PostgresRetention(storeContext);
@@ -294,6 +298,11 @@ public final class PostgresStore implements Store<Connection> {
     @Override
     public Attachments attachments() {
         return attachments;
+    }
+
+    @Override
+    public Repartitioning repartitioning() {
+        return repartitioning;
     }
 
     @Override

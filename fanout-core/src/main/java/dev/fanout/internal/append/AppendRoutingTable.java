@@ -190,7 +190,11 @@ public final class AppendRoutingTable {
     }
 
     private static Route route(EntityRef entity, Layout.Stream stream) {
-        return new Route(stream.lane(), stream.no(), PartitionFunction.partition(entity, stream));
+        return new Route(
+                stream.lane(),
+                stream.no(),
+                PartitionFunction.partition(entity, stream),
+                stream.isRepartitioned() ? stream.currentSet() : null);
     }
 
     private static void checkStored(StreamSpec spec, Layout layout) {

@@ -54,6 +54,7 @@ grant select, insert, update, delete on ${schema}.node, ${schema}.lease to ${rol
 grant select, insert, update, delete on ${schema}.queue_delivered to ${roles}_runner;
 grant select, insert, update, delete on ${schema}.queue_behind to ${roles}_runner;
 grant insert, delete on ${schema}.queue_block, ${schema}.queue_undecided to ${roles}_runner;
+grant update on ${schema}.queue_undecided to ${roles}_runner; -- to move them at a barrier
 grant delete on ${schema}.queue, ${schema}.queue_instance to ${roles}_runner;
 
 -- Appenders and runners both register queue instances and consume their items.

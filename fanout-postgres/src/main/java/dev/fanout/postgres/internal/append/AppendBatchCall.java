@@ -142,7 +142,7 @@ final class AppendBatchCall {
         bind(tx, call, 14, "integer", routes, Numbered::nth);
         bind(tx, call, 15, "integer", routes, route -> route.value().lane());
         bind(tx, call, 16, "integer", routes, route -> route.value().stream());
-        bind(tx, call, 17, "integer", routes, route -> route.value().partition());
+        bind(tx, call, 17, "integer", routes, route -> OutboxPartition.of(route.value()));
     }
 
     private static <V> void bind(

@@ -81,7 +81,7 @@ final class FastPathAppendCall {
         call.setInt(bound + 7, route.lane());
         call.setInt(bound + 8, route.lane());
         call.setInt(bound + 9, route.stream());
-        call.setInt(bound + 10, route.partition());
+        call.setInt(bound + 10, OutboxPartition.of(route));
     }
 
     /** Binds JSON as an untyped parameter, so that the server parses it directly as jsonb. */

@@ -84,7 +84,7 @@ public final class SingleEntityAppendCall {
         call.setBoolean(14, event.deleted());
         call.setObject(15, routes.stream().mapToInt(Route::lane).toArray());
         call.setObject(16, routes.stream().mapToInt(Route::stream).toArray());
-        call.setObject(17, routes.stream().mapToInt(Route::partition).toArray());
+        call.setObject(17, routes.stream().mapToInt(OutboxPartition::of).toArray());
     }
 
     private static void bindMore(Connection tx, PreparedStatement call, List<NewEvent> events) throws SQLException {

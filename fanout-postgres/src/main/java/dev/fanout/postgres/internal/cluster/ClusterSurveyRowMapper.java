@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.Rebuild;
 import dev.fanout.StreamSpec.Partitioner;
+import dev.fanout.postgres.internal.topology.PartitionSets;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Asked;
 import dev.fanout.spi.Leases.Held;
@@ -15,6 +16,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -37,6 +39,8 @@ final class ClusterSurveyRowMapper {
     private final Set<Integer> kindChanged = new HashSet<>();
     private final Map<String, Set<String>> formerNames = new HashMap<>();
     private final List<Layout.Rebuilding> rebuilds = new ArrayList<>();
+    private final Map<Integer, List<Integer>> sealedSets = new HashMap<>();
+    private final Map<Integer, Integer> barriers = new HashMap<>();
     private final Set<Asked> asked = new HashSet<>();
     private Incarnation incarnation = new Incarnation(0, false);
     private final AtomicInteger highestIncarnation;
@@ -54,6 +58,8 @@ final class ClusterSurveyRowMapper {
             case "asked" -> asked.add(new Asked(row.getInt("no"), row.getInt("partition")));
             case "generation" -> generations.put(row.getInt("no"), row.getInt("partition"));
             case "change" -> addChange(row);
+            case "sealed" -> sealedSets.put(row.getInt("no"), sizes(row));
+            case "barrier" -> barriers.put(row.getInt("no"), row.getInt("partition"));
             case "rebuild" -> rebuilds.add(rebuild(row));
             case "incarnation" -> incarnation = incarnation(row);
             default -> heads.put(new StreamPartition(row.getInt("no"), row.getInt("partition")), row.getLong("value"));
@@ -86,7 +92,13 @@ final class ClusterSurveyRowMapper {
 
     Survey survey() {
         return new Survey(
-                nodes, leases, ended, heads, new Layout(streams, withGenerations(), rebuilds), asked, incarnation);
+                nodes,
+                leases,
+                ended,
+                heads,
+                new Layout(withSets(), withGenerations(), rebuilds, barriers),
+                asked,
+                incarnation);
     }
 
     private List<Layout.Attachment> withGenerations() {
@@ -103,6 +115,18 @@ final class ClusterSurveyRowMapper {
                         generations.getOrDefault(one.no(), 0),
                         kindChanged.contains(one.no()),
                         formerNames.getOrDefault(one.child(), Set.of())))
+                .toList();
+    }
+
+    private List<Layout.Stream> withSets() {
+        return streams.stream()
+                .map(stream -> PartitionSets.withSealed(stream, sealedSets.getOrDefault(stream.no(), List.of())))
+                .toList();
+    }
+
+    private static List<Integer> sizes(ResultSet row) throws SQLException {
+        return Arrays.stream((String[]) row.getArray("children").getArray())
+                .map(Integer::valueOf)
                 .toList();
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.postgres.internal.append.OutboxPartition;
 import dev.fanout.postgres.internal.append.SingleEntityAppendCall;
 import dev.fanout.postgres.internal.cursor.MultiCheckpointCall.Verdict;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
@@ -196,6 +197,6 @@ final class FullCheckpointCall {
                 .add(forwarded.stream().mapToLong(Forward::version).toArray())
                 .add(routes.stream().mapToInt(Route::lane).toArray())
                 .add(routes.stream().mapToInt(Route::stream).toArray())
-                .add(routes.stream().mapToInt(Route::partition).toArray());
+                .add(routes.stream().mapToInt(OutboxPartition::of).toArray());
     }
 }

@@ -8,6 +8,7 @@ import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.log.LaneSettingsCache.LaneSettings;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Frontier;
@@ -67,7 +68,7 @@ public final class PostgresOutbox implements Outbox {
     private final PooledConnectionRunner connectionRunner;
     private final PipelinedTransactions transactions;
     private final Statements statements;
-    private final TenantSequenceLaneCache tenantSequenceLaneCache;
+    private final LaneSettingsCache laneSettingsCache;
     private final TenantNotifyDebouncer tenantNotifications;
     private final Map<Integer, Integer> unpruned = new ConcurrentHashMap<>();
 
@@ -79,7 +80,7 @@ public final class PostgresOutbox implements Outbox {
         this.connectionRunner = storeContext.connectionRunner();
         this.transactions = new PipelinedTransactions(connectionRunner);
         this.statements = storeContext.statements();
-        this.tenantSequenceLaneCache = new TenantSequenceLaneCache(storeContext);
+        this.laneSettingsCache = new LaneSettingsCache(storeContext);
         this.tenantNotifications = tenantNotifications;
     }
 
@@ -124,10 +125,11 @@ public final class PostgresOutbox implements Outbox {
 
     private Publication publishRows(Request request, Frontier scanFrom) {
         int lane = request.lane();
-        boolean numbered = tenantSequenceLaneCache.isEnabled(request.lease(), lane);
-        Optional<Publication> few =
-                numbered || busyLanes.contains(lane) ? Optional.empty() : publishFew(request, scanFrom);
-        Publication publication = few.orElseGet(() -> publishBatch(request, scanFrom, numbered));
+        LaneSettings settings = laneSettingsCache.get(request.lease(), lane);
+        Optional<Publication> few = settings.isNumbered() || busyLanes.contains(lane)
+                ? Optional.empty()
+                : publishFew(request, scanFrom, settings);
+        Publication publication = few.orElseGet(() -> publishBatch(request, scanFrom, settings));
         if (publication.placed().size() > FEW) {
             busyLanes.add(lane);
         } else {
@@ -137,7 +139,7 @@ public final class PostgresOutbox implements Outbox {
     }
 
     /** Returns {@code Optional.empty()}, and publishes nothing, if more than {@link #FEW} rows are due. */
-    private Optional<Publication> publishFew(Request request, Frontier scanFrom) {
+    private Optional<Publication> publishFew(Request request, Frontier scanFrom, LaneSettings settings) {
         String sql = statements.chain("log/publish-few", "log/end-publication");
         return transactions.run("publishing", request.lease(), (connection, opening, openingResults) -> {
             int skipped = openingResults(opening, openingResults);
@@ -150,7 +152,8 @@ public final class PostgresOutbox implements Outbox {
                         .add(request.limit())
                         .add(FEW)
                         .add(request.bytes())
-                        .add(request.withEvents());
+                        .add(request.withEvents())
+                        .add(settings.repartitionedStreams());
                 bindEnd(request, parameters, connection);
                 ResultSet rows = MultiResults.of(statement).skip(skipped).rows();
                 return rows.isBeforeFirst() ? Optional.of(publication(rows, false, Set.of())) : Optional.empty();
@@ -158,7 +161,8 @@ public final class PostgresOutbox implements Outbox {
         });
     }
 
-    private Publication publishBatch(Request request, Frontier scanFrom, boolean numbered) {
+    private Publication publishBatch(Request request, Frontier scanFrom, LaneSettings settings) {
+        boolean numbered = settings.isNumbered();
         // Readers resume from a tenant sequence number. If a crash reassigned it, they would skip an event.
         String sql = numbered
                 ? statements.chain(
@@ -178,6 +182,7 @@ public final class PostgresOutbox implements Outbox {
                                 .add(request.lane())
                                 .add(request.limit())
                                 .add(request.limit())
+                                .add(settings.repartitionedStreams())
                                 .add(request.bytes())
                                 .add(request.bytes())
                                 .add(request.withEvents());

@@ -18,6 +18,7 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Queues;
+import dev.fanout.spi.Repartitioning;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -70,6 +71,7 @@ public final class PostgresQueueInstances implements Queues {
                 return OptionalInt.empty();
             }
             checkStarts(connection, lockedQueue.stream(), instances);
+            checkPassedSets(connection, lockedQueue, instances);
             return OptionalInt.of(register(connection, lockedQueue, instances));
         });
     }
@@ -85,6 +87,31 @@ public final class PostgresQueueInstances implements Queues {
                 long micros = row.getLong(1);
                 if (!row.wasNull()) {
                     instances.forEach(one -> RecordsRemovedException.check(one.spec(), EventRowMapper.instant(micros)));
+                }
+            }
+        }
+    }
+
+    /** Rejects new instances that would start in a partition set that the queue has passed. */
+    private void checkPassedSets(Connection connection, LockedQueue lockedQueue, List<Registration> instances)
+            throws SQLException {
+        if (instances.stream().allMatch(one -> one.spec().start() instanceof Start.Tail)) {
+            return;
+        }
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/read-passed-sets"))) {
+            Parameters.of(statement)
+                    .add(texts(instances, one -> one.spec().tenant()))
+                    .add(texts(instances, one -> one.spec().id()))
+                    .add(lockedQueue.queue())
+                    .add(lockedQueue.attachment());
+            try (ResultSet row = statement.executeQuery()) {
+                if (row.next()) {
+                    for (int nth : (Integer[]) row.getArray(3).getArray()) {
+                        Repartitioning.checkStart(
+                                instances.get(nth - 1).spec(),
+                                EventRowMapper.instant(row.getLong(1)),
+                                row.getBoolean(2));
+                    }
                 }
             }
         }

@@ -70,6 +70,7 @@ final class RebuildTransitions {
                 return false;
             }
             checkUpstream(connection, order.child());
+            checkNoBarrier(connection, order.child());
             boolean beside = order.form() != Form.IN_PLACE;
             if (!beside) {
                 update(connection, "rebuild/delete-failures", order.child());
@@ -83,6 +84,7 @@ final class RebuildTransitions {
                 update(connection, "topology/raise-tokens", order.child());
             }
             anchorCursors(connection, child, target);
+            checkNoSealedRecords(connection, order.child(), target);
             if (!beside && !order.effects()) {
                 linkPredecessor(connection, child, target.attachment());
             }
@@ -110,6 +112,25 @@ final class RebuildTransitions {
                 .map(Stored::attachment)
                 .filter(one -> one.child().equals(child))
                 .forEach(one -> Upstream.checkRebuildable(one, all));
+    }
+
+    private void checkNoBarrier(Connection connection, String child) throws SQLException {
+        Layout layout = new LayoutRegistry(statements).layout(connection);
+        layout.attachment(child).ifPresent(layout::checkMayRebuild);
+    }
+
+    private void checkNoSealedRecords(Connection connection, String child, BackfillTarget target) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/has-sealed-records"))) {
+            Parameters.of(statement).add(target.attachment());
+            try (ResultSet row = statement.executeQuery()) {
+                row.next();
+                if (row.getBoolean(1)) {
+                    throw new StartRefusedException("child '" + child + "' cannot be rebuilt yet: records from before"
+                            + " its stream was repartitioned are not due. Rebuild it once its delay has elapsed since"
+                            + " the repartition");
+                }
+            }
+        }
     }
 
     private static void refuseIfDetached(Order order, @Nullable LockedChild child) {

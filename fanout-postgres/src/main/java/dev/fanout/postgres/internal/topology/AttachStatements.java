@@ -72,6 +72,7 @@ public final class AttachStatements {
         boolean attached = attach(connection, child, before.orElse(0));
         if (attached && before.isPresent()) {
             update(connection, "topology/raise-tokens", child.name());
+            update(connection, "topology/move-blocks", child.name());
         }
         return attached;
     }

@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,7 @@ public final class LayoutRegistry {
             Layout.Attachment attachment,
             boolean detached,
             boolean needsRebuild,
+            int readingSet,
             @Nullable String filter,
             boolean formerName) {
 
@@ -132,7 +134,18 @@ public final class LayoutRegistry {
                     children.stream()
                             .filter(child -> !child.detached())
                             .map(StoredChild::attachment)
-                            .toList());
+                            .toList(),
+                    List.of(),
+                    children.stream()
+                            .filter(child -> !child.detached() && hasBarrier(child))
+                            .collect(
+                                    Collectors.toMap(child -> child.attachment().no(), StoredChild::readingSet)));
+        }
+
+        private boolean hasBarrier(StoredChild child) {
+            return streams.stream()
+                    .anyMatch(stream -> stream.no() == child.attachment().stream()
+                            && child.readingSet() < stream.currentSet().index());
         }
     }
 
@@ -421,14 +434,16 @@ public final class LayoutRegistry {
                 ResultSet row = read.executeQuery()) {
             while (row.next()) {
                 String[] types = (String[]) row.getArray("entity_types").getArray();
-                streams.add(new Layout.Stream(
+                Layout.Stream stream = new Layout.Stream(
                         row.getInt("no"),
                         row.getString("name"),
                         Set.of(types),
                         row.getInt("partitions"),
                         row.getInt("lane"),
                         StreamSpec.Partitioner.ofStored(row.getString("partitioner")),
-                        Duration.of(row.getLong("retention"), ChronoUnit.MICROS)));
+                        Duration.of(row.getLong("retention"), ChronoUnit.MICROS));
+                Integer[] sealed = (Integer[]) row.getArray("sealed_sets").getArray();
+                streams.add(PartitionSets.withSealed(stream, List.of(sealed)));
             }
         }
         return streams;
@@ -443,6 +458,7 @@ public final class LayoutRegistry {
                         attachment(row),
                         row.getBoolean("detached"),
                         row.getBoolean("needs_rebuild"),
+                        row.getInt("reading_set"),
                         row.getString("filter"),
                         row.getBoolean("reserved")));
             }

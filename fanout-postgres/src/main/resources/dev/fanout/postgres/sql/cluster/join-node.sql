@@ -2,4 +2,6 @@
 -- Parameters: 1 name, 2 the length of its lease (milliseconds), 3 children that it can run (text[])
 -- Writes: node · Locks: the new row
 -- Returns the number.
-insert into ${schema}.node (name, lease_length, children) values (?, ? * interval '1 millisecond', ?) returning id
+insert into ${schema}.node (name, lease_length, children, knows_sets)
+values (?, ? * interval '1 millisecond', ?, true)
+returning id

@@ -1,6 +1,7 @@
 -- Reads, in one snapshot: all nodes, all leases ever taken, the head of every non-empty partition, all streams, all
 --   attached children, the incarnation, the partitions with requeue or discard requests, and the running rebuilds, so
 --   that a partition's owner knows at once whether to backfill it.
+-- Repartitioned streams add the sizes of their sealed partition sets, and the barriers of their attachments.
 -- The row kinds share columns regardless of their names: a node has its lease length in `target`, in milliseconds, and
 -- a lease has in `flag` whether another process ended its ownership. A change is a former name, with the current one in
 -- `epoch`, or a child whose kind has changed, with `flag` set.
@@ -41,6 +42,15 @@ union all
 select 'change', a.no, null, a.child, null, 0, a.declared ->> 'renamedTo', null, a.declared ->> 'kindChanged' is not null
   from ${schema}.attachment a
  where coalesce(a.declared ->> 'renamedTo', a.declared ->> 'kindChanged') is not null
+union all
+select 'sealed', s.no, null, null, s.sealed_sets::text[], 0, null, null, false
+  from ${schema}.stream s
+ where s.sealed_sets <> '{}'
+union all
+select 'barrier', a.no, null, null, null, a.reading_set, null, null, false
+  from ${schema}.stream s
+  join ${schema}.attachment a on a.stream = s.no
+ where s.sealed_sets <> '{}' and a.reading_set < pg_catalog.cardinality(s.sealed_sets) and a.detached_at is null
 union all
 select 'rebuild', r.no, r.last_entity, r.child, array[r.form, r.state], r.generation, null, r.attachment, r.effects
   from ${schema}.rebuild r

@@ -1,5 +1,5 @@
 -- The common table expressions of both publish statements: removes a lane's visible rows from the outbox, assigns their
--- log positions (placed), and reads the snapshot's bounds (seen). Takes parameters 1 to 8 of publish.sql.
+-- log positions (placed), and reads the snapshot's bounds (seen). Takes parameters 1 to 9 of publish.sql.
 -- The delete uses the ctids of the selected rows. That needs no second index search, is not slowed by dead rows (a join grew
 -- from 54 to 259 ms under 240,000), and has only one possible plan (a range read the whole backlog each time where statistics
 -- said that there was none). A ctid cannot change meanwhile: outbox rows are never updated.
@@ -17,7 +17,7 @@ picked as (
 ), taken as (
     delete from ${schema}.outbox o
      where o.ctid = any (array(select p.ctid from picked p))
-    returning o.id, o.event_seq, o.stream, o.partition
+    returning o.id, o.event_seq, o.stream, ${schema}.published_partition(o.stream, o.partition, o.event_seq, ?::integer[]) as partition
 ), head as (
     select d.stream, d.partition, d.ids, d.event_seqs, coalesce(h.position, -1) as position,
            greatest(h.committed_at, (select pg_catalog.clock_timestamp())) as committed_at

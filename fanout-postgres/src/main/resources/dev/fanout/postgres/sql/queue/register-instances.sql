@@ -2,10 +2,11 @@
 -- Parameters: 1 attachment · 2 stream · 3 tenants (text[]) · 4 ids (text[]) · 5 policies (text[]) · 6 in-flight limits
 --   (integer[]) · 7 depth limits (integer[]) · 8 filters (text[]) · 9 functions (text[]) · 10 configs (text[]) · 11 start times
 --   (text[]; null for the tail) · 12 queue
--- Reads: queue_instance by queue_instance_id; stream, log · Writes: queue_instance, queue_behind, queue_flight · Locks: those rows
+-- Reads: queue_instance by queue_instance_id; stream, attachment, log · Writes: queue_instance, queue_behind, queue_flight · Locks: those rows
 -- MUST follow lock-queue.sql as a separate statement in the same transaction, so that it sees the previous lock holder's changes
 -- and allocates numbers under the lock.
--- A start time applies only to a new instance, which then begins as lagging, with a position in each partition.
+-- A start time applies only to a new instance, which then begins as lagging, with a position in each partition that the
+-- queue has not passed.
 -- Returns the number of new instances, and whether any lags, in which case the caller must notify the owners.
 -- Locks existing instances in number order before updating them, as the fan-out does.
 with wanted as materialized (
@@ -40,7 +41,8 @@ with wanted as materialized (
       from added a
       join wanted w on w.tenant = a.tenant and w.id = a.id
       join ${schema}.stream s on s.no = w.stream
-     cross join lateral generate_series(0, s.partitions - 1) p (partition)
+      join ${schema}.attachment t on t.no = w.attachment
+     cross join lateral generate_series(${schema}.set_start(s, t.reading_set), s.partitions - 1) p (partition)
      where a.late
 )
 select count(*),

@@ -1,15 +1,17 @@
 -- Attaches a child and creates its initial cursor in each partition: at the oldest retained record, or at the tail in this
 -- snapshot. Does nothing if the child is already attached. MUST be one statement: between two, another node could take the child
 -- and start at 0.
+-- A child that starts at the beginning reads the first partition set, and any other child the current one.
 -- Parameters: child, stream name, target stream name or null, epoch, kind, delay in microseconds, from the beginning?, filter or
 --   null, store generation, from the beginning?
 -- Reads: stream, log, entity · Writes: attachment, cursor · Locks: waits for an uncommitted attachment of the same child
 -- Index: stream_name_key; log_pkey, one probe per partition; entity_pkey, one probe
 with attached as (
-    insert into ${schema}.attachment (child, stream, target, epoch, kind, delay, declared, generation, last_entity)
+    insert into ${schema}.attachment (child, stream, target, epoch, kind, delay, declared, generation, last_entity, reading_set)
     select d.child, s.no, t.no, d.epoch, d.kind, d.delay * interval '1 microsecond',
            pg_catalog.jsonb_strip_nulls(pg_catalog.jsonb_build_object('fromBeginning', d.from_beginning, 'filter', d.filter)),
-           d.generation, coalesce((select e.no from ${schema}.entity e order by e.no desc limit 1), 0)
+           d.generation, coalesce((select e.no from ${schema}.entity e order by e.no desc limit 1), 0),
+           case when d.from_beginning then 0 else pg_catalog.cardinality(s.sealed_sets) end
       from (values (?, ?, ?::text, ?, ?, ?::bigint, ?::boolean, ?::text, ?::integer))
            d (child, stream, target, epoch, kind, delay, from_beginning, filter, generation)
       join ${schema}.stream s on s.name = d.stream

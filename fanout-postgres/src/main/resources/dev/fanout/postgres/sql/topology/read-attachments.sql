@@ -7,7 +7,7 @@ with former as materialized (
       from ${schema}.attachment f
       join ${schema}.attachment c on c.child = f.declared ->> 'renamedTo'
 )
-select a.no, a.child, a.stream, a.target, a.epoch, a.kind, a.paused,
+select a.no, a.child, a.stream, a.target, a.epoch, a.kind, a.paused, a.reading_set,
        (extract(epoch from a.delay) * 1000000)::bigint as delay, a.detached_at is not null as detached,
        a.needs_rebuild, a.generation, a.declared ->> 'filter' as filter, a.declared ->> 'kindChanged' is not null as kind_changed,
        a.child in (select f.child from former f) as reserved,

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.cluster;
+
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Repartitioning;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * Adds partition sets to streams, and moves attachments past their barriers. Each change is one durable transaction
+ * with the usual lock order: streams, attachment, leases. Appends take none of these locks.
+ *
+ * <p>The log of a sealed set is final once {@link #repartition} commits. A publication that had locked the lane's lease
+ * has committed by then, and any later one fails its fencing check. The next owner of the lane reads the new set before
+ * it publishes. Child streams need nothing more, because forwarded records also pass through the outbox.
+ */
+public final class PostgresRepartitioning implements Repartitioning {
+
+    private final StoreContext storeContext;
+    private final PooledConnectionRunner connectionRunner;
+    private final Statements statements;
+
+    public PostgresRepartitioning(StoreContext storeContext) {
+        this.storeContext = storeContext;
+        this.connectionRunner = storeContext.connectionRunner();
+        this.statements = storeContext.statements();
+    }
+
+    @Override
+    public boolean repartition(String name, int partitions) {
+        String channel = storeContext.channelNames().released();
+        return connectionRunner.<Boolean, RuntimeException>transaction("repartitioning " + name, connection -> {
+            // All streams, because a rebuild further down locks only its own stream.
+            execute(connection, statements.chain("jdbc/begin-open", "topology/lock-all-streams"));
+            Layout layout = layout(connection);
+            Layout.Stream stream = layout.stream(name)
+                    .orElseThrow(() -> new IllegalArgumentException("stream '" + name
+                            + "' is not stored; the streams are "
+                            + layout.streams().stream().map(Layout.Stream::name).toList()));
+            if (stream.currentSet().size() == partitions) {
+                return false;
+            }
+            layout.checkMayRepartition(stream, partitions);
+            checkNodes(connection, name);
+            String sql =
+                    statements.chain("cluster/add-partition-set", "topology/raise-lanes", "topology/notify-released");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(stream.no())
+                        .add(partitions)
+                        .add(new int[] {stream.lane()})
+                        .add(channel);
+                statement.execute();
+            }
+            return true;
+        });
+    }
+
+    /** Reads the layout from a survey, which includes the running rebuilds. */
+    private Layout layout(Connection connection) throws SQLException {
+        ClusterSurveyRowMapper survey = new ClusterSurveyRowMapper(storeContext.highestIncarnation());
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/survey"));
+                ResultSet rows = statement.executeQuery()) {
+            while (rows.next()) {
+                survey.add(rows);
+            }
+        }
+        return survey.survey().layout();
+    }
+
+    private void checkNodes(Connection connection, String stream) throws SQLException {
+        String sql = statements.chain("cluster/lock-joining", "cluster/list-old-nodes");
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            List<String> old = MultiResults.of(statement).skip(1).all(row -> row.getString(1));
+            if (!old.isEmpty()) {
+                throw new IllegalStateException("stream '" + stream + "' cannot be repartitioned while nodes " + old
+                        + " run an earlier release: upgrade or stop them. If they have crashed, a running node"
+                        + " removes them after one lease length");
+            }
+        }
+    }
+
+    @Override
+    public boolean pass(Layout.Attachment attachment, int set) {
+        String what = "passing the barrier of " + attachment.child();
+        if (!connectionRunner.autocommit(what, connection -> isAtBarrier(connection, attachment, set))) {
+            return false;
+        }
+        String channel = storeContext.channelNames().released();
+        return connectionRunner.<Boolean, RuntimeException>transaction(what, connection -> {
+            lockBarrier(connection, attachment, set);
+            if (!isAtBarrier(connection, attachment, set)) {
+                return false;
+            }
+            String child = enterNextSet(connection, attachment, set);
+            String sql = statements.chain("cluster/move-parked", "topology/move-blocks", "topology/notify-released");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(attachment.no()).add(child).add(channel);
+                statement.execute();
+            }
+            return true;
+        });
+    }
+
+    private boolean isAtBarrier(Connection connection, Layout.Attachment attachment, int set) throws SQLException {
+        String sql = statements.chain("jdbc/plan-by-index", "cluster/is-at-barrier");
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            Parameters.of(statement)
+                    .add(attachment.no())
+                    .add(attachment.epoch())
+                    .add(set);
+            try (ResultSet row = MultiResults.of(statement).skip(1).rows()) {
+                return row.next() && row.getBoolean(1);
+            }
+        }
+    }
+
+    private void lockBarrier(Connection connection, Layout.Attachment attachment, int set) throws SQLException {
+        String sql = statements.chain("jdbc/begin-engine", "cluster/lock-barrier");
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            Parameters.of(statement)
+                    .add(storeContext.idleTimeout())
+                    .add(attachment.no())
+                    .add(attachment.no())
+                    .add(attachment.epoch())
+                    .add(set)
+                    .add(attachment.no())
+                    .add(attachment.no());
+            statement.execute();
+        }
+    }
+
+    /** Returns the child's current name. The commit is durable, because nodes act on it without further checks. */
+    private String enterNextSet(Connection connection, Layout.Attachment attachment, int set) throws SQLException {
+        String sql = statements.chain("cluster/pass-barrier", "jdbc/commit-durably");
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            Parameters.of(statement)
+                    .add(attachment.no())
+                    .add(attachment.epoch())
+                    .add(set);
+            return MultiResults.of(statement).all(row -> row.getString(1)).get(0);
+        }
+    }
+
+    private static void execute(Connection connection, String sql) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            statement.execute();
+        }
+    }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.log;
+
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Lease;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Caches what a publication must know about the streams of a lane. The settings are queried once per lease and stay
+ * valid during it: registering a stream with tenant sequence numbers, repartitioning a stream and restoring the
+ * database all raise the lane's token, which fences the current relay. Thread-safe.
+ */
+final class LaneSettingsCache {
+
+    private final PooledConnectionRunner connectionRunner;
+    private final Statements statements;
+    private final Map<Integer, LaneSettings> lanes = new ConcurrentHashMap<>();
+
+    /** The settings of a lane under one lease. */
+    static final class LaneSettings {
+
+        private final Lease lease;
+        private final boolean numbered;
+        private final int[] repartitionedStreams;
+
+        private LaneSettings(Lease lease, ResultSet row) throws SQLException {
+            this.lease = lease;
+            this.numbered = row.getBoolean(1);
+            this.repartitionedStreams = Arrays.stream(
+                            (Integer[]) row.getArray(2).getArray())
+                    .mapToInt(Integer::intValue)
+                    .toArray();
+        }
+
+        /** Returns whether a stream has tenant sequence numbers, and so needs {@code publish-numbered.sql}. */
+        boolean isNumbered() {
+            return numbered;
+        }
+
+        /** Returns the numbers of the streams whose rows are routed at publication. The array is shared. */
+        int[] repartitionedStreams() {
+            return repartitionedStreams;
+        }
+    }
+
+    LaneSettingsCache(StoreContext storeContext) {
+        this.connectionRunner = storeContext.connectionRunner();
+        this.statements = storeContext.statements();
+    }
+
+    LaneSettings get(Lease lease, int lane) {
+        LaneSettings settings = lanes.get(lane);
+        if (settings == null || !settings.lease.equals(lease)) {
+            settings = read(lease, lane);
+            lanes.put(lane, settings);
+        }
+        return settings;
+    }
+
+    private LaneSettings read(Lease lease, int lane) {
+        return connectionRunner.autocommit("reading the streams of a lane", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("log/read-lane-settings"))) {
+                Parameters.of(statement).add(lane);
+                try (ResultSet row = statement.executeQuery()) {
+                    row.next();
+                    return new LaneSettings(lease, row);
+                }
+            }
+        });
+    }
+}
