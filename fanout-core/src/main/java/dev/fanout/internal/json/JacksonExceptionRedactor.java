@@ -114,7 +114,7 @@ public final class JacksonExceptionRedactor {
     /** Keeps Jackson's exception as the cause unless its message is long, as for a cyclic object or a huge value. */
     static CodecException wrap(String what, Throwable failure) {
         if (failure.getCause() instanceof CodecException own && own.getCause() instanceof LinkageError) {
-            // JacksonTreeConverter names the remedy.
+            // ForeignTreeTextConverter names the remedy.
             return own;
         }
         boolean brief = String.valueOf(failure.getMessage()).length() <= MAX_CAUSE;

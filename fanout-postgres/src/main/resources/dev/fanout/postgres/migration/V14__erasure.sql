@@ -232,7 +232,7 @@ begin
 
     -- These causes name no entity, so all are overwritten, up to and including the first run after the grace period.
     if v_counter.cleared_at < v_counter.erased_at + p_grace then
-        -- The prefix is how StoredConsumerOutages recognizes a starved queue.
+        -- The prefix is how HandlerOutageStatusStore recognizes a starved queue.
         update ${schema}.failure f set cause = case when f.cause like 'starved: %' then 'starved: ' else '' end || c_erased
          where f.ctid = any (array(select b.ctid from ${schema}.failure b where b.cause not in (c_erased, 'starved: ' || c_erased)
                                       for no key update skip locked));
