@@ -7,7 +7,7 @@ import dev.fanout.spi.Layout;
 /**
  * Encodes a route for the column {@code outbox.partition}. For a repartitioned stream, the value includes the size of
  * the partition set that the route was computed for. The relay then hashes only rows that name another size, or none
- * (the function {@code reroute} in V15).
+ * (the function {@code reroute} in V14).
  */
 public final class OutboxPartition {
 

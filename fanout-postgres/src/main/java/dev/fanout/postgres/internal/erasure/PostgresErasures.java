@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** Implements {@link Erasures} with the functions of migration V14. */
+/** Implements {@link Erasures} with the functions of migration V13. */
 public final class PostgresErasures implements Erasures {
 
     /** A transaction takes no further entity once it has rewritten this many events. */

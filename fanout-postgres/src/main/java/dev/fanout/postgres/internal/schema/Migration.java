@@ -41,9 +41,8 @@ record Migration(String version, String script, int checksum) {
         TIMELINE_FALLBACK,
         "V11__cheap_publication.sql",
         "V12__emit.sql",
-        "V13__stream_changes.sql",
-        "V14__erasure.sql",
-        "V15__repartitioning.sql",
+        "V13__erasure.sql",
+        "V14__repartitioning.sql",
     };
 
     static List<Migration> all() {

@@ -1,4 +1,4 @@
--- Erases a prefix of the given entities: erase_entities in V14.
+-- Erases a prefix of the given entities: erase_entities in V13.
 -- Parameters: 1 tenants · 2 types · 3 ids (text[]) · 4 the number of events that ends the batch · 5 the lanes' wake channels (text[])
 -- Returns the length of the prefix, and how many of those entities exist.
 -- Reads and writes: entity, event, outbox, erasure, erasure_counter, rollup_member, rollup_part, all by index

@@ -1,1 +1,0 @@
--- fanout: changing streams and children.
