@@ -229,6 +229,10 @@ public final class Append {
             throw new IllegalArgumentException(
                     "invalid value of header " + name + " " + Texts.quoted(value) + ": " + Revisions.RULE);
         }
+        if (name.equals(Event.ERASED_HEADER)) {
+            throw new IllegalArgumentException(
+                    "header " + name + " is reserved for erased events: call Fanout.erase, or use another name");
+        }
         Draft draft = new Draft(this);
         draft.headers.put(name, value);
         return new Append(draft);

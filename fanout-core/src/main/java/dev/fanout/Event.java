@@ -43,6 +43,8 @@ public record Event(
     /** The header that holds an event's {@link #revision()} as a decimal number. */
     public static final String REVISION_HEADER = "fanout-revision";
 
+    static final String ERASED_HEADER = "fanout-erased";
+
     private static final int VERSION_BITS = 48;
 
     /** Checks that nothing is null and copies the headers. */
@@ -127,7 +129,7 @@ public record Event(
      * @return whether the derived store must delete all that it holds of the entity
      */
     public boolean erased() {
-        return deleted && "true".equals(headers.get("fanout-erased"));
+        return deleted && "true".equals(headers.get(ERASED_HEADER));
     }
 
     /** {@return a copy of this event with {@link #replayed()} set} */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.upcast;
 
+import dev.fanout.AppendRefusedException;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import dev.fanout.Event;
@@ -130,7 +131,16 @@ public final class Upcasters {
 
     /** Returns the headers to store with a new event: the caller's, and the current revision unless they state one. */
     public Map<String, String> stamp(String type, Map<String, String> headers) {
-        if (isEmpty() || currentRevision(type) == 1 || headers.containsKey(Event.REVISION_HEADER)) {
+        if (isEmpty() || currentRevision(type) == 1) {
+            return headers;
+        }
+        String stated = headers.get(Event.REVISION_HEADER);
+        if (stated != null) {
+            if (Integer.parseInt(stated) > currentRevision(type)) {
+                throw new AppendRefusedException("revision " + stated + " of event type '" + type
+                        + "' is above the current revision " + currentRevision(type)
+                        + ", so children would stop at it: register the missing upcasters, or omit the revision");
+            }
             return headers;
         }
         Map<String, String> stamped = new HashMap<>(headers);

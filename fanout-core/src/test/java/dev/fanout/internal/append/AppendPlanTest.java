@@ -250,7 +250,7 @@ class AppendPlanTest {
         assertThatThrownBy(() -> AppendRoutingTable.of(
                         List.of(StreamSpec.named("assets").entities("asset").partitions(8)), layout))
                 .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("'assets'", "stored with 4", "declared with 8");
+                .hasMessageContainingAll("assets", "stored with partitions=4", "declared with partitions=8");
         assertThatThrownBy(() -> AppendRoutingTable.of(
                         List.of(StreamSpec.named("assets")
                                 .entities("asset", "pump")

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Append;
+import dev.fanout.AppendRefusedException;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import dev.fanout.EntityRef;
@@ -25,6 +26,17 @@ import org.junit.jupiter.api.Test;
 class UpcastersTest {
 
     private static final Codec CODEC = new Jackson3Codec();
+
+    @Test
+    void an_append_cannot_state_a_revision_beyond_the_chain() {
+        Upcasters upcasters = chains(step("a", 1));
+        Map<String, String> third = Map.of("fanout-revision", "3");
+
+        assertThatThrownBy(() -> upcasters.stamp("a", third))
+                .isInstanceOf(AppendRefusedException.class)
+                .hasMessageContaining("above the current revision 2");
+        assertThat(upcasters.stamp("without.upcasters", third)).isEqualTo(third);
+    }
 
     @Test
     void a_chain_runs_from_the_stored_revision_whatever_the_order_of_registration() {

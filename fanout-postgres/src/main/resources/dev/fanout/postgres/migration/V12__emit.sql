@@ -133,6 +133,11 @@ begin
                 message = pg_catalog.format('the value of header %s is too long', ${schema}.quoted_text(v_name)),
                 hint = 'Use at most 8192 characters, or move the value to the payload.';
         end if;
+        if v_name = 'fanout-erased' then
+            raise exception using errcode = 'invalid_parameter_value',
+                message = 'header fanout-erased is reserved for erased events',
+                hint = 'Call Fanout.erase, or use another name.';
+        end if;
         if v_name = 'fanout-revision' and (v_text !~ '^[0-9]{1,9}$' or v_text !~ '[1-9]') then
             raise exception using errcode = 'invalid_parameter_value',
                 message = pg_catalog.format('invalid value of header fanout-revision %s', ${schema}.quoted_text(v_text)),

@@ -160,6 +160,15 @@ class EmitLimitsTest {
     }
 
     @Test
+    void the_header_of_erased_events_is_reserved_as_in_java() {
+        String arguments = "'asset', 'forged', 'e', headers => jsonb_build_object('fanout-erased', ?)";
+
+        assertThat(refusal(arguments, "true").getMessage()).contains("reserved");
+        assertThatThrownBy(() -> Append.to("asset", "forged").header("fanout-erased", "true"))
+                .hasMessageContaining("reserved");
+    }
+
+    @Test
     void the_size_limit_can_be_changed() {
         assertThat(emit("'asset', 'large', 'e', to_jsonb(repeat('x', 2000000)), payload_bytes => 2000002"))
                 .isEqualTo(1);

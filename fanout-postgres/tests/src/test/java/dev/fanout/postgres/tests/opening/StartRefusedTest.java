@@ -43,9 +43,9 @@ class StartRefusedTest {
 
         assertThatThrownBy(opening(StreamSpec.named("assets").entities("asset").partitions(8)))
                 .isInstanceOf(StartRefusedException.class)
-                .hasMessageContaining("stream 'assets'")
-                .hasMessageContaining("declared 8")
-                .hasMessageContaining("stored partitions 4");
+                .hasMessageContaining("stream assets")
+                .hasMessageContaining("declared with partitions=8")
+                .hasMessageContaining("stored with partitions=4");
         assertThatThrownBy(opening(StreamSpec.named("assets")
                         .entities("asset")
                         .partitions(4)
