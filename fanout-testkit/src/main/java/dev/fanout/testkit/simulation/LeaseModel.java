@@ -82,9 +82,10 @@ final class LeaseModel {
         return heartbeats.getOrDefault(node, List.of()).stream().anyMatch(beat -> beat < at && at - beat < lease);
     }
 
+    /** Records a release. After a revocation, the owner releases the lease under the raised token. */
     void released(Lease lease) {
         Holder known = holder(lease.resource());
-        if (known.token() == lease.token() && known.node() == lease.node()) {
+        if (known.token() <= lease.token() && known.node() == lease.node()) {
             holders.put(lease.resource(), new Holder(known.token(), NO_OWNER, known.ownerChanges()));
         }
     }
