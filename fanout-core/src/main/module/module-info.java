@@ -29,5 +29,6 @@ open module dev.fanout.core {
     exports dev.fanout.internal.retention;
     exports dev.fanout.internal.runtime;
     exports dev.fanout.internal.topology;
+    exports dev.fanout.internal.upcast;
     exports dev.fanout.spi;
 }

@@ -83,7 +83,7 @@ class WakesCountedTest {
 
     @Test
     @Tag("long")
-    void under_load_almost_none_notifies_and_all_are_delivered() {
+    void under_load_few_appends_notify_and_all_are_delivered() {
         int before = heard.appended();
         List<CompletableFuture<Void>> writers = new ArrayList<>();
         for (int writer = 0; writer < 4; writer++) {
@@ -98,7 +98,8 @@ class WakesCountedTest {
         }
         writers.forEach(CompletableFuture::join);
         Drained.await(engine, Engines.PATIENCE);
-        assertThat(heard.appended() - before).isLessThan(100);
+        // The relay takes the wake lock after about 100 quick publications.
+        assertThat(heard.appended() - before).isLessThan(400);
     }
 
     /** The relay has let go: whoever appends from now on notifies. */
