@@ -82,7 +82,7 @@ record Form(
      */
     record Queues(int instances, int rounds, int items, int few, int many, int snapshot, int snapshotRounds) {}
 
-    /** Under eight minutes on two cores, for which the large backlogs are a tenth of what the design names, or less. */
+    /** About a quarter of an hour on two cores, for which the large backlogs are a tenth of what the design names, or less. */
     static Form quick() {
         return new Form(
                 true,
