@@ -114,7 +114,7 @@ final class CheckpointChecker {
             if (attached.isSettled(entry) || attached.isParked(entry)) {
                 continue;
             }
-            if (partitionModel.log.isRemoved(at)) {
+            if (partitionModel.log.wasRemoved(at)) {
                 missing++;
             } else {
                 violations.violated(Invariant.CURSOR, attached + " passed " + entry + ", which is not settled");
@@ -154,7 +154,7 @@ final class CheckpointChecker {
     private static long countRemoved(Advance checkpoint, PartitionModel partitionModel) {
         long removed = 0;
         for (long at = checkpoint.from().position(); at < checkpoint.to().position(); at++) {
-            removed += partitionModel.log.isRemoved(at) ? 1 : 0;
+            removed += partitionModel.log.wasRemoved(at) ? 1 : 0;
         }
         return removed;
     }

@@ -39,7 +39,7 @@ final class DeliveryChecker {
             violations.violated(Invariant.FILTER, target + " received " + entry + " of type " + entry.type());
         }
         // a record deleted from the log comes from the history, which has no publication time
-        boolean isLost = entry.isRemoved();
+        boolean isLost = entry.log().wasRemoved(entry.position());
         if (!isLost && entry.at().plus(target.child.delay()).isAfter(clock.latest())) {
             violations.violated(Invariant.DELAY, target + " received " + entry + ", which is not due yet");
         }
@@ -64,7 +64,7 @@ final class DeliveryChecker {
         boolean received = target.receivedBeforeRebuild(entry);
         boolean isExact = target.attachment.generation() == 0
                 && target.child.stream().equals(target.child.root())
-                && !partitionModel.log.isRemoved(entry.position());
+                && !partitionModel.log.wasRemoved(entry.position());
         boolean wrong = isExact
                 ? replayed != (received || entry.position() < partitionModel.startPosition)
                 : received && !replayed;
@@ -119,12 +119,12 @@ final class DeliveryChecker {
      */
     private void requireDeleted(AttachmentModel target, PartitionModel source, Entry deleted, Entry entry) {
         PartitionLog log = deleted.log();
-        if (!log.isRemoved(deleted.position())) {
+        if (!log.wasRemoved(deleted.position())) {
             violations.violated(Invariant.VERSIONS_GROW, target + " received " + entry + " before " + deleted);
         }
         for (long at = source.cursor.position(); at < deleted.position(); at++) {
             Entry ahead = log.get(at);
-            if (!log.isRemoved(at) && !target.isSettled(ahead) && !target.isParked(ahead)) {
+            if (!log.wasRemoved(at) && !target.isSettled(ahead) && !target.isParked(ahead)) {
                 violations.violated(
                         Invariant.LOSS_COUNTED,
                         target + " received " + entry + " past " + deleted

@@ -23,6 +23,7 @@ final class PartitionLog {
     private final Map<EntityRef, List<Entry>> byEntity;
     private final Map<UUID, List<Entry>> byId;
     private final BitSet removed = new BitSet();
+    private final BitSet everRemoved = new BitSet();
     private long first;
 
     /** The indexes that a stream's partitions share, because a repartition spreads an entity's records over several. */
@@ -89,6 +90,7 @@ final class PartitionLog {
     /** Removes and returns the records from a position onward, as a crash does. */
     List<Entry> truncate(long head) {
         List<Entry> truncated = new ArrayList<>(entries.subList((int) head, entries.size()));
+        everRemoved.clear((int) head, entries.size());
         entries.subList((int) head, entries.size()).clear();
         truncated.forEach(entry ->
                 byEntity.getOrDefault(entry.entity(), new ArrayList<>()).remove(entry));
@@ -102,6 +104,7 @@ final class PartitionLog {
         for (int position = 0; position < head(); position++) {
             removed.set(position, !positions.contains((long) position));
         }
+        everRemoved.or(removed);
         first = removed.nextClearBit(0);
     }
 
@@ -149,8 +152,17 @@ final class PartitionLog {
         return removed.get((int) position);
     }
 
+    /**
+     * Returns whether retention deleted a record, even if a crash undid the deletion. A worker that read the log in
+     * between counts the record as lost, as it would have without the crash.
+     */
+    boolean wasRemoved(long position) {
+        return everRemoved.get((int) position);
+    }
+
     void remove(long from, long to) {
         removed.set((int) from, (int) Math.max(from, to));
+        everRemoved.set((int) from, (int) Math.max(from, to));
         first = removed.nextClearBit((int) first);
     }
 

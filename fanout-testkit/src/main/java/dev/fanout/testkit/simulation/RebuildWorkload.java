@@ -110,7 +110,7 @@ final class RebuildWorkload {
     private void check(AttachmentModel attached, PartitionModel partitionModel) {
         for (long at = 0; at < partitionModel.log.head(); at++) {
             Entry entry = partitionModel.log.get(at);
-            boolean lost = at >= partitionModel.startPosition && partitionModel.log.isRemoved(at);
+            boolean lost = at >= partitionModel.startPosition && partitionModel.log.wasRemoved(at);
             if (attached.child.accepts(entry.type()) && !lost && !isAccountedFor(attached, entry)) {
                 context.violated(Invariant.REBUILT, attached + " was rebuilt and lacks " + entry);
             }

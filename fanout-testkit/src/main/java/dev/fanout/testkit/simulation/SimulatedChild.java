@@ -138,10 +138,16 @@ final class SimulatedChild
         return true;
     }
 
-    /** Applies a batch in a transaction. A rollup aggregates the whole batch. */
+    /**
+     * Applies a batch in a transaction. A rollup aggregates the whole batch. As in {@link #apply(List)}, every event is
+     * attributed to the driver that delivered the batch.
+     */
     @Override
     public List<Outcome> apply(List<Event> slab, MemoryTransaction tx) throws Exception {
-        List<Outcome> outcomes = TransactionalProjection.super.apply(slab, tx);
+        Ownership ownership = ownershipOf(slab.get(0));
+        TransactionalProjection<MemoryTransaction> attributed =
+                (event, within) -> apply(new ProjectionCall(event, within, ownership));
+        List<Outcome> outcomes = attributed.apply(slab, tx);
         if (child.equals(Child.TOTALS) && outcomes.stream().allMatch(Outcome::acknowledged)) {
             RollupModel.apply(tx, slab);
         }
