@@ -25,6 +25,8 @@
     <module>fanout-testkit</module>
     <module>fanout-postgres/tests</module>
     <module>fanout-core/micrometer</module>
+    <module>fanout-postgres/console</module>
+    <module>fanout-postgres/cli</module>
     <module>fanout-postgres/spring-boot-starter</module>
     <module>fanout-testkit/spring-boot</module>
     <module>fanout-testkit/benchmarks</module>
@@ -135,6 +137,11 @@
       <dependency>
         <groupId>dev.fanout</groupId>
         <artifactId>fanout-micrometer</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
+        <artifactId>fanout-console</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -27,6 +27,7 @@ class SnippetsTest {
             "docs/snippets/src/test",
             "docs/examples/spring-shop/src",
             "fanout-core/micrometer/src/test",
+            "fanout-postgres/console/src/test",
             "fanout-postgres/spring-boot-starter/src/test",
             "fanout-testkit/spring-boot/src/test");
     private static final String IMPORTS = "<!-- imports -->";
