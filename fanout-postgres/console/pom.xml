@@ -17,12 +17,26 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.console</automatic.module.name>
+    <jmustache.version>1.16</jmustache.version>
+    <!-- Assets.java has this version in a resource path. -->
+    <uplot.version>1.6.30</uplot.version>
+    <selenium.version>4.53.0</selenium.version>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>dev.fanout</groupId>
       <artifactId>fanout-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.samskivert</groupId>
+      <artifactId>jmustache</artifactId>
+      <version>${jmustache.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.webjars.npm</groupId>
+      <artifactId>uplot</artifactId>
+      <version>${uplot.version}</version>
     </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>
@@ -38,6 +52,19 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
+    </dependency>
+    <!-- The browser test uses the installed Chromium and chromedriver. Selenium Manager would download them. -->
+    <dependency>
+      <groupId>org.seleniumhq.selenium</groupId>
+      <artifactId>selenium-chrome-driver</artifactId>
+      <version>${selenium.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.seleniumhq.selenium</groupId>
+          <artifactId>selenium-manager</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
   </dependencies>
 
