@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Manages children at run time: attaches, detaches, pauses and verifies them, and handles their parked entities.
@@ -56,6 +57,31 @@ public interface Children<T> {
             boolean needsRebuild,
             int generation,
             Optional<Instant> historyFrom) {}
+
+    /**
+     * One page of a child's parked entities.
+     *
+     * @param entities the entities, longest parked first
+     * @param next the position of the next page; empty if this page is the last
+     */
+    record ParkedPage(List<ParkedEntity> entities, Optional<String> next) {
+
+        /** Copies the list. */
+        public ParkedPage {
+            entities = List.copyOf(entities);
+        }
+    }
+
+    /**
+     * A group of parked entities whose causes differ only in ids and numbers. Causes are compared by the first 200
+     * characters of their first line, ignoring words that contain a digit.
+     *
+     * @param key identifies the group; an opaque string of letters and digits
+     * @param example the cause of the group's longest-parked entity
+     * @param entities the number of entities in the group
+     * @param oldest when the group's longest-parked entity was parked, by the database's clock
+     */
+    record ParkedCause(String key, String example, long entities, Instant oldest) {}
 
     /**
      * Attaches a child that this process declares. It starts at the tail of its stream, or at the beginning if declared
@@ -167,6 +193,47 @@ public interface Children<T> {
     List<ParkedEntity> parked(String child, int limit);
 
     /**
+     * Looks up one parked entity.
+     *
+     * @param child the child's name
+     * @param entity the entity
+     * @return the entity and its failure, or empty if it is not parked
+     * @throws UnknownChildException if the child does not exist or is detached
+     */
+    default Optional<ParkedEntity> parked(String child, EntityRef entity) {
+        throw new UnsupportedOperationException("this implementation cannot look up a parked entity");
+    }
+
+    /**
+     * Reads a page of a child's parked entities, longest parked first. To read all, repeat the call with {@link
+     * ParkedPage#next()} until that is empty. An entity that stays parked meanwhile appears exactly once.
+     *
+     * @param child the child's name
+     * @param cause the {@linkplain ParkedCause#key() key} of a group, or null for all entities
+     * @param from {@link ParkedPage#next()} of the previous page, or an empty string to start
+     * @param limit the maximum number of entities, 1 or more
+     * @return the page
+     * @throws UnknownChildException if the child does not exist or is detached
+     * @throws IllegalArgumentException if the key or the position is malformed, or the limit is not positive
+     */
+    default ParkedPage parkedPage(String child, @Nullable String cause, String from, int limit) {
+        throw new UnsupportedOperationException("this implementation cannot page through parked entities");
+    }
+
+    /**
+     * Groups a child's parked entities by cause.
+     *
+     * @param child the child's name
+     * @param limit the maximum number of groups, 1 or more
+     * @return the groups, largest first
+     * @throws UnknownChildException if the child does not exist or is detached
+     * @throws IllegalArgumentException if the limit is not positive
+     */
+    default List<ParkedCause> parkedCauses(String child, int limit) {
+        throw new UnsupportedOperationException("this implementation cannot group parked entities");
+    }
+
+    /**
      * Requests redelivery of all of a child's parked events, in order for each entity. The request is asynchronous: the
      * node that runs the child executes it between deliveries.
      *
@@ -195,6 +262,43 @@ public interface Children<T> {
      * @throws UnknownChildException if the child does not exist or is detached
      */
     boolean discard(String child, EntityRef entity);
+
+    /**
+     * Requests that all of a child's parked events be discarded and counted. Later events are delivered normally.
+     *
+     * @param child the child's name
+     * @return the number of entities
+     * @throws UnknownChildException if the child does not exist or is detached
+     */
+    default long discard(String child) {
+        throw new UnsupportedOperationException("this implementation cannot discard all parked events");
+    }
+
+    /**
+     * Requests asynchronous redelivery of the parked events of the entities that are now in a group.
+     *
+     * @param child the child's name
+     * @param cause the {@linkplain ParkedCause#key() key} of the group
+     * @return the number of entities
+     * @throws UnknownChildException if the child does not exist or is detached
+     * @throws IllegalArgumentException if the key is malformed
+     */
+    default long requeueByCause(String child, String cause) {
+        throw new UnsupportedOperationException("this implementation cannot requeue by cause");
+    }
+
+    /**
+     * Requests that the parked events of the entities that are now in a group be discarded and counted.
+     *
+     * @param child the child's name
+     * @param cause the {@linkplain ParkedCause#key() key} of the group
+     * @return the number of entities
+     * @throws UnknownChildException if the child does not exist or is detached
+     * @throws IllegalArgumentException if the key is malformed
+     */
+    default long discardByCause(String child, String cause) {
+        throw new UnsupportedOperationException("this implementation cannot discard by cause");
+    }
 
     /**
      * Lists all children, including those that only other processes declare.

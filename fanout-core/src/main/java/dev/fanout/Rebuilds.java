@@ -56,6 +56,27 @@ public interface Rebuilds<T> {
     Rebuild start(String child, Option... options);
 
     /**
+     * Asks a running node that declares the child to {@link #start} its rebuild, and waits for the answer. This process
+     * need not declare the child. Follow the rebuild with {@link #latest} or {@link #await}.
+     *
+     * <p>The request expires after the timeout, by the database's clock. An expired request never starts a rebuild, even
+     * if this process was killed. After a {@link StoreUnavailableException}, a node may still execute the request until
+     * it expires.
+     *
+     * @param child the child's name
+     * @param timeout the maximum time to wait for a node, positive and at most one day; an interrupt withdraws the
+     *     request and leaves the thread's interrupt flag set
+     * @param options the options; none for a rebuild in place
+     * @return the rebuild
+     * @throws StartRefusedException with the node's reason if it refuses, or if no node starts the rebuild in time;
+     *     nothing was changed
+     * @throws IllegalArgumentException if the timeout is out of range
+     */
+    default Rebuild request(String child, Duration timeout, Option... options) {
+        throw new UnsupportedOperationException("this implementation cannot request rebuilds");
+    }
+
+    /**
      * Reads the progress or result of a child's latest rebuild.
      *
      * @param child the child's name
