@@ -3,6 +3,7 @@ package dev.fanout;
 
 import dev.fanout.internal.admin.AppliedAwaiter;
 import dev.fanout.internal.admin.DefaultChildren;
+import dev.fanout.internal.admin.DefaultInspector;
 import dev.fanout.internal.admin.DefaultQueue;
 import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.DefaultRepartition;
@@ -305,6 +306,11 @@ public final class Fanout<T> implements AutoCloseable {
      */
     public Status status() {
         return engine.status();
+    }
+
+    /** {@return the read-only API for the stored topology, an entity's deliveries and a stream's latest records} */
+    public Inspector inspect() {
+        return new DefaultInspector(engine);
     }
 
     /** {@return the API for attaching and detaching children at run time, and for managing parked events} */

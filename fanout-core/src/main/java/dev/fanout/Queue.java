@@ -357,4 +357,16 @@ public interface Queue {
     default List<Depth> depths(int limit) {
         return depths(EntityRef.DEFAULT_TENANT, limit);
     }
+
+    /**
+     * Lists the tenants that have instances of this queue, so that a tool can visit every instance.
+     *
+     * @param after the last tenant of the previous page, or an empty string to start
+     * @param limit the maximum number of results, 1 or more
+     * @return the tenants in ascending order; fewer than the limit on the last page
+     * @throws IllegalArgumentException if the limit is not positive
+     */
+    default List<String> tenants(String after, int limit) {
+        throw new UnsupportedOperationException("this implementation cannot list tenants");
+    }
 }

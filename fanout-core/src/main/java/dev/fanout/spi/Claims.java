@@ -179,4 +179,17 @@ public interface Claims {
      * @return the counts, sorted by instance id
      */
     List<Depth> depths(String queue, String tenant, Optional<String> id, int limit);
+
+    /**
+     * Lists the tenants that have instances of a queue. The default throws {@link UnsupportedOperationException}.
+     *
+     * @param queue the queue's name
+     * @param after the tenant to start after; empty for the first page
+     * @param limit the maximum number of tenants
+     * @return the tenants in ascending order
+     */
+    default List<String> tenants(String queue, String after, int limit) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " cannot list tenants: implement Claims.tenants");
+    }
 }

@@ -365,4 +365,30 @@ public interface History {
      * @return the time before which events were removed, by stream number
      */
     Map<Integer, Instant> pruned();
+
+    /**
+     * The streams that an entity's stored events were appended to.
+     *
+     * @param entityNo the entity number
+     * @param versions the highest version, by stream number
+     */
+    record Routed(long entityNo, Map<Integer, Long> versions) {
+
+        /** Copies the map. */
+        public Routed {
+            versions = Map.copyOf(versions);
+        }
+    }
+
+    /**
+     * Reads the streams that an entity's stored events were appended to. The default throws {@link
+     * UnsupportedOperationException}.
+     *
+     * @param entity the entity
+     * @return the streams, or empty if no stored event of the entity was appended to a stream
+     */
+    default Optional<Routed> routed(EntityRef entity) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " cannot read an entity's streams: implement History.routed");
+    }
 }

@@ -105,7 +105,7 @@ public final class PostgresStore implements Store<Connection> {
                 new StoreContext(settings.schema, settings.pool, DirectConnections.of(settings.pool, settings.direct));
         this.ownPool = settings.ownPool;
         this.interceptor = settings.interceptor;
-        this.storeOpener = new StoreOpener(storeContext, settings.mode);
+        this.storeOpener = new StoreOpener(storeContext, settings.mode, settings.administrative);
         this.appends = new PostgresAppends(storeContext);
         this.tenantNotifications = new TenantNotifyDebouncer(storeContext, platform);
         this.outbox = new PostgresOutbox(storeContext, tenantNotifications);
@@ -282,6 +282,7 @@ public final class PostgresStore implements Store<Connection> {
 
     @Override
     public Erasures erasures() {
+        storeOpener.prepareToErase();
         return erasures;
     }
 
@@ -377,6 +378,7 @@ public final class PostgresStore implements Store<Connection> {
         private final @Nullable HikariDataSource ownPool;
         private SchemaName schema = new SchemaName("fanout");
         private MigrationMode mode = MigrationMode.MIGRATE;
+        private boolean administrative;
         private @Nullable DataSource direct;
         private @Nullable Integer deliveries;
         private @Nullable DeliveryInterceptor interceptor;
@@ -406,6 +408,21 @@ public final class PostgresStore implements Store<Connection> {
          */
         public Builder migration(MigrationMode value) {
             this.mode = Objects.requireNonNull(value, "value");
+            return this;
+        }
+
+        /**
+         * Makes this a store for an operator tool. Opening it validates the schema, whatever the {@linkplain #migration
+         * migration mode}, and writes nothing: unlike {@link MigrationMode#VALIDATE}, it does not repair sequences or
+         * require the privileges to append. A role with SELECT privileges can read everything, and each administrative
+         * change needs only its own privileges.
+         *
+         * <p>The engine must declare no stream or child, and cannot be started.
+         *
+         * @return this builder
+         */
+        public Builder administrative() {
+            this.administrative = true;
             return this;
         }
 

@@ -239,6 +239,14 @@ public final class DefaultQueue implements Queue {
     }
 
     @Override
+    public List<String> tenants(String after, int limit) {
+        String start = Objects.requireNonNull(after, "after").isEmpty() ? after : EntityRef.checkTenant(after);
+        List<String> tenants = engine.requireOpen().claims().tenants(name, start, checkLimit(limit));
+        checkKnown(tenants);
+        return tenants;
+    }
+
+    @Override
     public List<Depth> depths(String tenant, int limit) {
         List<Depth> depths = engine.requireOpen()
                 .claims()

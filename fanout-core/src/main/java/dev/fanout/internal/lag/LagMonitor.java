@@ -209,7 +209,8 @@ public final class LagMonitor implements Worker {
         }
     }
 
-    private synchronized Status classify(Reading reading, Layout current) {
+    /** Classifies a reading against the earlier ones. */
+    public synchronized Status classify(Reading reading, Layout current) {
         // Read the clock under the lock: concurrent readings can complete in either order.
         long now = platform.nanoTime();
         Set<String> stuck = new HashSet<>(hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now));

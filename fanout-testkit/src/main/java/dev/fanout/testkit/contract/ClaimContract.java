@@ -248,6 +248,10 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         assertThat(claims.line("unknown", TENANT, "full")).isEmpty();
         assertThat(claim(empty, 1)).isEmpty();
 
+        assertThat(claims.tenants(QUEUE, "", 10)).containsExactly(TENANT);
+        assertThat(claims.tenants(QUEUE, TENANT, 10)).isEmpty();
+        assertThat(claims.tenants("unknown", "", 10)).isEmpty();
+
         List<Depth> depths = claims.depths(QUEUE, TENANT, Optional.empty(), 10);
         assertThat(depths).extracting(Depth::items).containsExactly(0L, 9L);
         assertThat(depths.get(0).age()).isZero();

@@ -14,6 +14,7 @@ import dev.fanout.spi.Lease;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,18 @@ abstract class EntityHistoryContract<T> extends StoreFixture<T> {
         history = store.history();
         lease = take("retention");
         later = store.retention().now().plus(Duration.ofHours(1));
+    }
+
+    @Test
+    void an_entity_has_a_highest_version_for_each_stream_that_it_was_appended_to() throws Exception {
+        appended(AppendBuilder.to("1").event("{}", route(assets(0))));
+        appended(AppendBuilder.to("1").event("{}", route(assets(0))));
+        appended(AppendBuilder.to("1").tombstone(route(audit())));
+        appended(AppendBuilder.to("1").event("{}"));
+
+        assertThat(history.routed(FIRST).orElseThrow().versions())
+                .isEqualTo(Map.of(assets(0).stream(), 2L, audit().stream(), 3L));
+        assertThat(history.routed(new EntityRef("other", "asset", "1"))).isEmpty();
     }
 
     @Test

@@ -153,6 +153,19 @@ final class MemoryClaims implements Claims {
     }
 
     @Override
+    public List<String> tenants(String queue, String after, int limit) {
+        return nodeConnection.read(() -> database.queues
+                .instances(queue)
+                .filter(row -> !row.removed())
+                .map(row -> row.spec().tenant())
+                .filter(tenant -> tenant.compareTo(after) > 0)
+                .distinct()
+                .sorted()
+                .limit(limit)
+                .toList());
+    }
+
+    @Override
     public List<Depth> depths(String queue, String tenant, Optional<String> id, int limit) {
         return nodeConnection.read(() -> database.queues
                 .instances(queue)

@@ -21,6 +21,7 @@ import dev.fanout.spi.Upstream;
 import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -377,6 +378,19 @@ final class MemoryHistory implements History {
     public HistoryPage readEntity(EntityRef entity, long after, int limit, long bytes) {
         return nodeConnection.read(() -> database.entities.page(
                 entity, after, limit, bytes, storeConfig.codec(), database.layout.incarnation()));
+    }
+
+    @Override
+    public Optional<Routed> routed(EntityRef entity) {
+        return nodeConnection.read(() -> {
+            List<EventRow> events = List.copyOf(database.entities.history(entity));
+            Map<Integer, Long> versions = new HashMap<>();
+            events.forEach(
+                    event -> event.streams().forEach(stream -> versions.merge(stream, event.version(), Math::max)));
+            return versions.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(new Routed(events.get(0).entityNo(), versions));
+        });
     }
 
     @Override

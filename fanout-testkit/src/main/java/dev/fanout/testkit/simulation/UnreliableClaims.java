@@ -86,6 +86,11 @@ record UnreliableClaims(Claims claims, Connection connection, QueueChecker check
     }
 
     @Override
+    public List<String> tenants(String queue, String after, int limit) {
+        return connection.read(() -> claims.tenants(queue, after, limit));
+    }
+
+    @Override
     public List<Depth> depths(String queue, String tenant, Optional<String> id, int limit) {
         return connection.read(() -> claims.depths(queue, tenant, id, limit));
     }

@@ -109,6 +109,11 @@ record UnreliableHistory(History history, Connection connection, Runnable change
     }
 
     @Override
+    public Optional<Routed> routed(EntityRef entity) {
+        return connection.read(() -> history.routed(entity));
+    }
+
+    @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
         return connection.read(() -> history.ahead(partition, from, limit));
     }

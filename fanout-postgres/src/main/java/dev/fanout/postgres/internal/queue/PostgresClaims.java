@@ -332,6 +332,16 @@ public final class PostgresClaims implements Claims {
     }
 
     @Override
+    public List<String> tenants(String queue, String after, int limit) {
+        return connectionRunner.autocommit("listing a queue's tenants", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/list-tenants"))) {
+                Parameters.of(statement).add(queue).add(after).add(limit);
+                return all(statement.executeQuery(), row -> row.getString(1));
+            }
+        });
+    }
+
+    @Override
     public List<Depth> depths(String queue, String tenant, Optional<String> id, int limit) {
         return connectionRunner.autocommit("reading queue depths", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "queue/read-depths");

@@ -305,6 +305,25 @@ public final class PostgresHistoryAndRebuilds implements History {
     }
 
     @Override
+    public Optional<Routed> routed(EntityRef entity) {
+        return connectionRunner.autocommit("reading an entity's streams", connection -> {
+            Map<Integer, Long> versions = new HashMap<>();
+            long entityNo = 0;
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.get("rebuild/read-entity-streams"))) {
+                Parameters.of(statement).add(entity.tenant()).add(entity.type()).add(entity.id());
+                try (ResultSet row = statement.executeQuery()) {
+                    while (row.next()) {
+                        entityNo = row.getLong(1);
+                        versions.put(row.getInt(2), row.getLong(3));
+                    }
+                }
+            }
+            return versions.isEmpty() ? Optional.empty() : Optional.of(new Routed(entityNo, versions));
+        });
+    }
+
+    @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
         return connectionRunner.autocommit("reading records ahead of the cursor", connection -> {
             String sql = statements.chain("jdbc/plan-by-index", "rebuild/read-ahead");

@@ -33,20 +33,32 @@ public final class StoreOpener {
     private final Migrations migrations;
     private final SchemaChecks checks;
     private final LayoutRegistry layoutRegistry;
+    private final boolean administrative;
     /** Whether an earlier attempt found the database unavailable, so that the engine is now waiting for it. */
     private volatile boolean waitingForDatabase;
 
     private volatile boolean standbyLogged;
+    private volatile boolean preparedToErase;
 
     public StoreOpener(StoreContext storeContext, MigrationMode mode) {
+        this(storeContext, mode, false);
+    }
+
+    public StoreOpener(StoreContext storeContext, MigrationMode mode, boolean administrative) {
+        this.administrative = administrative;
         this.storeContext = storeContext;
-        this.migrations = new Migrations(storeContext, mode);
+        this.migrations = new Migrations(storeContext, administrative ? MigrationMode.VALIDATE : mode);
         this.checks = new SchemaChecks(storeContext);
         this.layoutRegistry = new LayoutRegistry(storeContext.statements());
     }
 
     /** Opens the store and returns the stored layout. Idempotent, and safe to call concurrently. */
     public Layout open(Declaration declaration) {
+        if (administrative
+                && !(declaration.streams().isEmpty() && declaration.children().isEmpty())) {
+            throw new StartRefusedException("an administrative store registers no streams or children: remove the"
+                    + " declarations, or the call of administrative()");
+        }
         storeContext.declare(declaration);
         try {
             return openOnce(declaration);
@@ -60,6 +72,9 @@ public final class StoreOpener {
         checkConnectivity();
         ServerInfo serverInfo = ServerInfo.read(storeContext).check();
         migrations.migrateOrValidate(serverInfo);
+        if (administrative) {
+            return readLayout(serverInfo);
+        }
         checks.check(serverInfo);
         new RestoredDatabaseRepair(storeContext).prepare(serverInfo);
         return register(serverInfo, declaration);
@@ -100,7 +115,32 @@ public final class StoreOpener {
      * @throws dev.fanout.StartRefusedException if a privilege is missing
      */
     public void checkMayRun() {
+        if (administrative) {
+            throw new StartRefusedException(
+                    "an administrative store runs no node: remove the call of start(), or that of administrative()");
+        }
         checks.checkRunner(ServerInfo.read(storeContext));
+    }
+
+    /**
+     * Runs the checks and repairs that an administrative store skipped when it opened. An erasure appends tombstones, so
+     * it must not draw from a sequence that is behind its data.
+     */
+    public void prepareToErase() {
+        if (administrative && !preparedToErase) {
+            ServerInfo serverInfo = ServerInfo.read(storeContext);
+            checks.check(serverInfo);
+            new RestoredDatabaseRepair(storeContext).prepare(serverInfo);
+            preparedToErase = true;
+        }
+    }
+
+    private Layout readLayout(ServerInfo serverInfo) {
+        try {
+            return storeContext.connectionRunner().autocommit("reading streams and children", layoutRegistry::layout);
+        } catch (FanoutException e) {
+            throw MissingPrivilegeErrors.toStartFailure(storeContext, serverInfo.role(), e);
+        }
     }
 
     private Layout register(ServerInfo serverInfo, Declaration declaration) {

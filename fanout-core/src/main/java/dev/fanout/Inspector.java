@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Reads stored state for diagnostics and operator tools. It changes nothing, and needs neither declarations nor a
+ * running node.
+ *
+ * <p>Thread-safe. Every method throws {@link StoreUnavailableException} if the database is unreachable, {@link
+ * ClosedException} if the engine is closed, and {@link NullPointerException} for a null argument.
+ */
+public interface Inspector {
+
+    /** What a child delivers to. */
+    enum Kind {
+        /** A projection into an external store, whether or not it is self-gated. */
+        PROJECTION,
+        /** A projection that commits together with its checkpoint. */
+        TRANSACTIONAL,
+        /** The instances of a queue. */
+        QUEUE,
+        /** A child stream. */
+        STREAM
+    }
+
+    /**
+     * The streams, children and nodes of all processes, each ordered by name.
+     *
+     * @param streams the streams
+     * @param children the children, including detached ones
+     * @param nodes the registered nodes; a node that crashed stays listed until another node removes it
+     */
+    record Topology(List<Stream> streams, List<Child> children, List<Node> nodes) {
+
+        /** Copies the lists. */
+        public Topology {
+            streams = List.copyOf(streams);
+            children = List.copyOf(children);
+            nodes = List.copyOf(nodes);
+        }
+    }
+
+    /**
+     * A stored stream.
+     *
+     * @param name the stream's name
+     * @param entityTypes the entity types that are routed to it
+     * @param partitions the number of partitions that it publishes to now
+     * @param lane the lane that publishes it
+     * @param retention the minimum time for which its records are kept
+     */
+    record Stream(String name, Set<String> entityTypes, int partitions, int lane, Duration retention) {
+
+        /** Copies and sorts the set. */
+        public Stream {
+            entityTypes = Collections.unmodifiableSet(new TreeSet<>(entityTypes));
+        }
+    }
+
+    /**
+     * A stored child.
+     *
+     * @param stored its name, stream and state
+     * @param kind what it delivers to
+     * @param target the stream that it publishes to, if it is of kind {@link Kind#STREAM}
+     * @param owners the name of the node that holds the lease, for each owned partition that the child reads now. A node
+     *     that crashed keeps its leases until another node takes over
+     */
+    record Child(Children.Child stored, Kind kind, Optional<String> target, Map<Integer, String> owners) {
+
+        /** Copies and sorts the map. */
+        public Child {
+            owners = Collections.unmodifiableMap(new TreeMap<>(owners));
+        }
+    }
+
+    /**
+     * A registered node.
+     *
+     * @param name the node's name
+     * @param children the children that it can run
+     */
+    record Node(String name, Set<String> children) {
+
+        /** Copies and sorts the set. */
+        public Node {
+            children = Collections.unmodifiableSet(new TreeSet<>(children));
+        }
+    }
+
+    /**
+     * How far an entity's events have reached one child.
+     *
+     * @param child the child's name
+     * @param appliedVersion the highest version that the child has checkpointed, or 0 for none. A queue has then passed
+     *     the event to its instances, and a child stream has forwarded it
+     * @param state the state of the entity's latest event that was appended towards this child
+     */
+    record Delivery(String child, long appliedVersion, State state) {
+
+        /** The state of an entity's latest event in one child. */
+        public enum State {
+            /** The child has applied the event. */
+            APPLIED,
+            /**
+             * The event is in the outbox, in the child's backlog, or held by a child upstream. A child that is over
+             * 10,000 records behind in the entity's partition also reports this instead of {@link #EXCLUDED}.
+             */
+            PENDING,
+            /** The event is pending and the child is paused. */
+            PAUSED,
+            /** The child has parked the entity. */
+            PARKED,
+            /** The child is being rebuilt and has not applied the event. */
+            REBUILDING,
+            /**
+             * The child has not applied the event and will not receive it: a filter excluded it, it was discarded or
+             * lost, or it was published before the child was attached.
+             */
+            EXCLUDED
+        }
+    }
+
+    /**
+     * A page of a stream's records.
+     *
+     * @param records the records, oldest first; each entity's events are in version order
+     * @param next the URL-safe position from which to continue, also if there are no records
+     */
+    record Tail(List<Published> records, String next) {
+
+        /** Copies the list. */
+        public Tail {
+            records = List.copyOf(records);
+        }
+    }
+
+    /**
+     * A record of a stream.
+     *
+     * @param partition its partition
+     * @param position its position in the partition
+     * @param at the time of publication, by the database's clock
+     * @param event the event, upcast as in {@link Fanout#history(EntityRef)}
+     */
+    record Published(int partition, long position, Instant at, Event event) {}
+
+    /** {@return the stored streams, children and nodes} */
+    Topology topology();
+
+    /**
+     * Reads how far an entity's events have reached each child, also through child streams.
+     *
+     * @param entity the entity
+     * @return one result for each attached or paused child on the path of the entity's stored events, ordered by name;
+     *     empty if the entity does not exist
+     */
+    List<Delivery> deliveries(EntityRef entity);
+
+    /**
+     * Reads a stream's latest records, or those that follow an earlier page. It does not wait for new records. Following
+     * continues across a repartition, and skips records that retention has removed.
+     *
+     * @param stream the stream's name
+     * @param from an empty string for the last records, or {@link Tail#next()} of the previous page
+     * @param limit the maximum number of records, 1 or more; capped at {@link Settings#slabRecords()}
+     * @return the page; if {@code from} is a position, a short page does not mean that no more records exist
+     * @throws IllegalArgumentException if the stream does not exist, {@code from} is not a position in it, or the limit
+     *     is not positive
+     */
+    Tail tail(String stream, String from, int limit);
+
+    /**
+     * Reads the status repeatedly until its states are conclusive. Use it in a short-lived process such as a monitoring
+     * check, where {@link Fanout#status()} has no earlier readings to compare with.
+     *
+     * <p>A lag is {@link Status.State#STUCK} if it is {@linkplain LagLimits#late() late} and does not shrink during the
+     * observation, if no node that can run the child sends a heartbeat, or if no relay polls the lane.
+     *
+     * <p>On a healthy system this method blocks until the nodes' next heartbeat. It blocks for about one {@link
+     * Settings#leaseLength()} if a lag is late or a node is silent. An interrupt ends the observation early, with the
+     * thread's interrupt flag set.
+     *
+     * @return the last reading
+     */
+    Status observeStatus();
+}

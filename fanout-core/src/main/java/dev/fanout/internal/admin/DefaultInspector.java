@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Children;
+import dev.fanout.EntityRef;
+import dev.fanout.Inspector;
+import dev.fanout.Status;
+import dev.fanout.internal.cluster.Resource.PartitionResource;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Leases;
+import dev.fanout.spi.Leases.Survey;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Implements {@link Inspector} on an engine's store. */
+public final class DefaultInspector implements Inspector {
+
+    private final Engine<?> engine;
+
+    public DefaultInspector(Engine<?> engine) {
+        this.engine = engine;
+    }
+
+    @Override
+    public Topology topology() {
+        List<Children.Child> listed = new DefaultChildren<>(engine).list();
+        Map<String, Attachment> attachments = engine.store().attachments().all().stream()
+                .map(Attachments.Stored::attachment)
+                .collect(Collectors.toMap(Attachment::child, attachment -> attachment));
+        Survey survey = engine.store().leases().survey();
+        Layout layout = survey.layout();
+        Map<String, String> leaseOwners = leaseOwners(survey);
+        List<Child> children = new ArrayList<>();
+        for (Children.Child stored : listed) {
+            // Absent if the child was renamed or deleted between the reads.
+            Attachment attachment = attachments.get(stored.name());
+            if (attachment != null) {
+                children.add(new Child(
+                        stored,
+                        kind(attachment),
+                        target(attachment, layout),
+                        owners(stored.name(), layout, leaseOwners)));
+            }
+        }
+        return new Topology(
+                layout.streams().stream()
+                        .map(DefaultInspector::stream)
+                        .sorted(Comparator.comparing(Stream::name))
+                        .toList(),
+                children,
+                survey.nodes().stream()
+                        .map(DefaultInspector::node)
+                        .sorted(Comparator.comparing(Node::name))
+                        .toList());
+    }
+
+    private static Stream stream(Layout.Stream stored) {
+        return new Stream(
+                stored.name(), stored.entityTypes(), stored.currentSet().size(), stored.lane(), stored.retention());
+    }
+
+    /** Leaves out the capabilities that are not child names: {@code child@} and {@code queue(function)}. */
+    private static Node node(Leases.Node stored) {
+        return new Node(
+                stored.name(),
+                stored.children().stream()
+                        .filter(name -> !name.endsWith("@") && !name.endsWith(")"))
+                        .collect(Collectors.toSet()));
+    }
+
+    private static Kind kind(Attachment attachment) {
+        return switch (ChildSpec.Kind.valueOf(attachment.kind())) {
+            case PLAIN, SELF_GATED -> Kind.PROJECTION;
+            case TRANSACTIONAL -> Kind.TRANSACTIONAL;
+            case QUEUE -> Kind.QUEUE;
+            case STREAM -> Kind.STREAM;
+        };
+    }
+
+    private static Optional<String> target(Attachment attachment, Layout layout) {
+        return attachment.target().isPresent()
+                ? layout.stream(attachment.target().getAsInt()).map(Layout.Stream::name)
+                : Optional.empty();
+    }
+
+    /** Returns the owner's name by resource, without revoked leases. */
+    private static Map<String, String> leaseOwners(Survey survey) {
+        Map<Long, String> names = survey.nodes().stream().collect(Collectors.toMap(Leases.Node::no, Leases.Node::name));
+        Map<String, String> owners = new HashMap<>();
+        for (Leases.Held lease : survey.leases()) {
+            String owner = lease.node().isPresent() ? names.get(lease.node().getAsLong()) : null;
+            if (owner != null && !survey.ended().contains(lease.resource())) {
+                owners.put(lease.resource(), owner);
+            }
+        }
+        return owners;
+    }
+
+    private static Map<Integer, String> owners(String child, Layout layout, Map<String, String> leaseOwners) {
+        Map<Integer, String> owners = new HashMap<>();
+        layout.attachment(child).map(layout::reading).ifPresent(set -> {
+            for (int partition = set.first(); partition < set.end(); partition++) {
+                String owner = leaseOwners.get(PartitionResource.name(child, partition));
+                if (owner != null) {
+                    owners.put(partition, owner);
+                }
+            }
+        });
+        return owners;
+    }
+
+    @Override
+    public List<Delivery> deliveries(EntityRef entity) {
+        return DeliveryTracer.trace(engine.requireOpen(), Objects.requireNonNull(entity, "entity"));
+    }
+
+    @Override
+    public Tail tail(String stream, String from, int limit) {
+        return TailReader.read(
+                engine, Objects.requireNonNull(stream, "stream"), Objects.requireNonNull(from, "from"), limit);
+    }
+
+    @Override
+    public Status observeStatus() {
+        return new StatusObserver(engine).observe();
+    }
+}

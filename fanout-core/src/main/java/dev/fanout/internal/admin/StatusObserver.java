@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.Status;
+import dev.fanout.Status.Lag;
+import dev.fanout.Status.State;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.lag.HandlerOutageStatusStore;
+import dev.fanout.internal.lag.LagMonitor;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.spi.Distances.Hosts;
+import dev.fanout.spi.Distances.Reading;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.Platform;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Classifies lag without earlier readings, by observing it for at most one lease length. One reading cannot distinguish
+ * a large backlog that drains from one that does not, nor a crashed node from a live one.
+ *
+ * <p>A private {@link LagMonitor} applies the usual rules, with the observation as its stuck limit. The observation ends
+ * as soon as more readings could not turn a state into STUCK.
+ */
+final class StatusObserver {
+
+    private static final long INTERVAL = Duration.ofMillis(250).toNanos();
+
+    private final Engine<?> engine;
+    private final Store<?> store;
+    private final Layout layout;
+    private final boolean hasNodes;
+    private final Duration window;
+    private final LagMonitor monitor;
+
+    StatusObserver(Engine<?> engine) {
+        this.engine = engine;
+        this.store = engine.requireOpen();
+        EngineConfig<?> config = engine.engineConfig();
+        Survey survey = store.leases().survey();
+        this.layout = survey.layout();
+        this.hasNodes = !survey.nodes().isEmpty();
+        this.window = survey.nodes().stream()
+                .map(node -> node.leaseLength())
+                .max(Comparator.naturalOrder())
+                .orElse(config.settings().leaseLength());
+        this.monitor = new LagMonitor(
+                store.distances(),
+                engine::layout,
+                engine.childRegistry()::declares,
+                () -> false,
+                config.lagLimits().stuck(window),
+                config.settings(),
+                store.platform(),
+                config.listener(),
+                config.warnings(),
+                new HandlerOutageStatusStore(store));
+    }
+
+    Status observe() {
+        Platform platform = store.platform();
+        Reading first = store.distances().read();
+        Status status = markUnowned(monitor.classify(first, layout), first);
+        long end = platform.nanoTime() + window.toNanos();
+        boolean undecided = hasNodes;
+        while (undecided && !Thread.currentThread().isInterrupted()) {
+            platform.await(new CompletableFuture<>(), INTERVAL);
+            boolean isLast = platform.nanoTime() - end >= 0;
+            Reading reading = engine.requireOpen().distances().read();
+            status = markUnowned(monitor.classify(reading, layout), reading);
+            undecided = !isLast && (awaitsHeartbeat(first, reading) || awaitsLag(status));
+        }
+        return status;
+    }
+
+    private static boolean awaitsHeartbeat(Reading first, Reading latest) {
+        return latest.hosts().stream()
+                .anyMatch(hosts -> hosts.nodes() > 0 && first.hosts().contains(hosts));
+    }
+
+    /** A lane without a relay may be between two owners. */
+    private static boolean awaitsLag(Status status) {
+        return status.lanes().stream().anyMatch(lane -> lane.silence().isEmpty())
+                || Stream.concat(
+                                status.lanes().stream().map(Status.Lane::lag),
+                                status.allChildren().stream().map(Status.Child::lag))
+                        .anyMatch(lag -> lag.state() == State.BURST);
+    }
+
+    /** Marks lanes without a relay and children without a node as stuck, without the monitor's wait for a restart. */
+    private static Status markUnowned(Status status, Reading reading) {
+        Set<String> unowned = reading.hosts().stream()
+                .filter(hosts -> hosts.nodes() == 0)
+                .map(Hosts::child)
+                .collect(Collectors.toSet());
+        return new Status(
+                status.lanes().stream()
+                        .map(lane -> lane.silence().isPresent() ? lane : stuck(lane))
+                        .toList(),
+                markUnowned(status.children(), unowned),
+                status.historyFrom(),
+                status.deaf(),
+                markUnowned(status.otherChildren(), unowned));
+    }
+
+    private static List<Status.Child> markUnowned(List<Status.Child> children, Set<String> unowned) {
+        return children.stream()
+                .map(child -> unowned.contains(child.child()) ? stuck(child) : child)
+                .toList();
+    }
+
+    private static Status.Lane stuck(Status.Lane lane) {
+        return new Status.Lane(lane.lane(), stuck(lane.lag()), lane.silence(), lane.asleep(), lane.relay());
+    }
+
+    private static Status.Child stuck(Status.Child child) {
+        return new Status.Child(
+                child.child(),
+                child.partition(),
+                child.head(),
+                child.position(),
+                child.applied(),
+                child.gated(),
+                child.skipped(),
+                child.filtered(),
+                child.parked(),
+                child.discarded(),
+                child.lost(),
+                child.needsRebuild(),
+                stuck(child.lag()),
+                child.apply(),
+                child.failure(),
+                child.drill());
+    }
+
+    private static Lag stuck(Lag lag) {
+        return new Lag(lag.events(), lag.age(), State.STUCK);
+    }
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.FanoutException;
+import dev.fanout.Inspector.Published;
+import dev.fanout.Inspector.Tail;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.PartitionSet;
+import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.StreamPartition;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Reads one page of a stream's records across its partitions, up to the heads of one snapshot.
+ *
+ * <p>A position is the stream's number followed by the next position in each partition, separated by dots. Partitions
+ * that a later repartition adds start at 0.
+ */
+final class TailReader {
+
+    private static final Comparator<Published> OLDEST_FIRST = Comparator.comparing(Published::at)
+            .thenComparingInt(Published::partition)
+            .thenComparingLong(Published::position);
+
+    private final Engine<?> engine;
+    private final Layout.Stream stream;
+    private final long[] heads;
+    private final int limit;
+
+    private TailReader(Engine<?> engine, Survey survey, Layout.Stream stream, int limit) {
+        this.engine = engine;
+        this.stream = stream;
+        this.heads = IntStream.range(0, stream.partitions())
+                .mapToLong(partition -> survey.heads().getOrDefault(new StreamPartition(stream.no(), partition), 0L))
+                .toArray();
+        this.limit = Math.min(limit, engine.engineConfig().settings().slabRecords());
+    }
+
+    static Tail read(Engine<?> engine, String name, String from, int limit) {
+        if (limit < 1) {
+            throw new IllegalArgumentException("limit " + limit + "; use 1 or more");
+        }
+        Survey survey = engine.requireOpen().leases().survey();
+        Layout layout = survey.layout();
+        Layout.Stream stream = layout.stream(name)
+                .orElseThrow(() -> new IllegalArgumentException("there is no stream '" + FanoutException.oneLine(name)
+                        + "'; there are "
+                        + layout.streams().stream().map(Layout.Stream::name).toList()));
+        TailReader reader = new TailReader(engine, survey, stream, limit);
+        return from.isEmpty() ? reader.latest() : reader.following(reader.parse(from));
+    }
+
+    private Tail latest() {
+        List<Published> page = new ArrayList<>();
+        for (int index = stream.setSizes().size() - 1; index >= 0 && page.size() < limit; index--) {
+            page.addAll(0, latest(stream.set(index), limit - page.size()));
+        }
+        return new Tail(page, format(heads));
+    }
+
+    private List<Published> latest(PartitionSet set, int count) {
+        List<Published> kept = new ArrayList<>();
+        for (int partition = set.first(); partition < set.end(); partition++) {
+            // The byte limit can end a read before the head.
+            List<Published> slab = read(partition, Math.max(0, heads[partition] - count), count);
+            while (!slab.isEmpty()) {
+                kept.addAll(slab);
+                slab = read(partition, slab.get(slab.size() - 1).position() + 1, count);
+            }
+            kept.sort(OLDEST_FIRST);
+            kept.subList(0, Math.max(0, kept.size() - count)).clear();
+        }
+        return kept;
+    }
+
+    /** Finishes each partition set before it reads the next, which preserves the order per entity. */
+    private Tail following(long[] positions) {
+        List<Published> page = new ArrayList<>();
+        for (int index = 0; index < stream.setSizes().size() && page.size() < limit; index++) {
+            PartitionSet set = stream.set(index);
+            page.addAll(advance(set, positions, limit - page.size()));
+            if (IntStream.range(set.first(), set.end()).anyMatch(at -> positions[at] < heads[at])) {
+                break;
+            }
+        }
+        return new Tail(page, format(positions));
+    }
+
+    /** Returns a set's oldest unread records, and moves the positions past them. */
+    private List<Published> advance(PartitionSet set, long[] positions, int count) {
+        List<Published> kept = new ArrayList<>();
+        for (int partition = set.first(); partition < set.end(); partition++) {
+            List<Published> slab = read(partition, positions[partition], count);
+            if (slab.isEmpty()) {
+                // Also moves a position back that a database restore has left beyond the head.
+                positions[partition] = heads[partition];
+            }
+            kept.addAll(slab);
+            kept.sort(OLDEST_FIRST);
+            kept.subList(Math.min(count, kept.size()), kept.size()).clear();
+        }
+        kept.forEach(record -> positions[record.partition()] = record.position() + 1);
+        return kept;
+    }
+
+    private List<Published> read(int partition, long from, int count) {
+        if (from >= heads[partition]) {
+            return List.of();
+        }
+        long bytes = engine.engineConfig().settings().slabBytes();
+        List<LogRecord> records = engine.store()
+                .log()
+                .read(new StreamPartition(stream.no(), partition), from, count, bytes, Duration.ZERO)
+                .records();
+        return records.stream()
+                .filter(record -> record.position() < heads[partition])
+                .map(record -> new Published(
+                        partition,
+                        record.position(),
+                        record.committedAt(),
+                        engine.engineConfig().upcasters().upcastOrStored(record.event())))
+                .toList();
+    }
+
+    private String format(long[] positions) {
+        return stream.no() + "."
+                + Arrays.stream(positions).mapToObj(Long::toString).collect(Collectors.joining("."));
+    }
+
+    private long[] parse(String from) {
+        String[] parts = from.split("\\.", -1);
+        boolean valid = parts.length > 1
+                && parts.length <= heads.length + 1
+                && parts[0].equals(Integer.toString(stream.no()))
+                && Arrays.stream(parts).allMatch(part -> part.matches("[0-9]{1,18}"));
+        if (!valid) {
+            throw new IllegalArgumentException("'" + FanoutException.oneLine(from) + "' is not a position in stream '"
+                    + stream.name() + "': pass next() of the previous page, or an empty string");
+        }
+        return Arrays.copyOf(
+                Arrays.stream(parts).skip(1).mapToLong(Long::parseLong).toArray(), heads.length);
+    }
+}

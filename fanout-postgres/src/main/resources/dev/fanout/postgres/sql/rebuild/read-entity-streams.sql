@@ -1,0 +1,10 @@
+-- Reads the streams that an entity's stored events were appended to, with the highest version for each.
+-- Parameters: 1 tenant · 2 type · 3 id
+-- Returns entity number, stream number and version; no row if no such event is stored.
+-- Reads: entity by its unique key, all its events by (entity, version) · Locks: nothing
+select t.no, s.stream, max(e.version)
+  from ${schema}.entity t
+  join ${schema}.event e on e.entity_no = t.no
+ cross join lateral pg_catalog.unnest(e.streams) s (stream)
+ where t.tenant = ? and t.type = ? and t.id = ?
+ group by t.no, s.stream
