@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres;
+
+import dev.fanout.postgres.internal.jdbc.SchemaName;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import javax.sql.DataSource;
+
+/**
+ * Examines a database for common faults, and gives a remedy for each. Immutable and thread-safe.
+ *
+ * <p>The doctor changes nothing and does not open the store, so it also works where {@code build()} fails. Connect as
+ * the application does: the checks of privileges, the pooler and notifications describe the given data source.
+ */
+public final class Doctor {
+
+    private final DataSource dataSource;
+    private final SchemaName schema;
+    private final Duration longTransaction;
+    private final double retentionUsed;
+    private final long bloatBytes;
+    private final Duration timeout;
+
+    private Doctor(
+            DataSource dataSource,
+            SchemaName schema,
+            Duration longTransaction,
+            double retentionUsed,
+            long bloatBytes,
+            Duration timeout) {
+        this.dataSource = dataSource;
+        this.schema = schema;
+        this.longTransaction = longTransaction;
+        this.retentionUsed = retentionUsed;
+        this.bloatBytes = bloatBytes;
+        this.timeout = timeout;
+    }
+
+    /**
+     * Creates a doctor with the default thresholds. Does not connect.
+     *
+     * @param dataSource the database; it must allow two connections at a time
+     * @param schema the store's schema, usually {@code fanout}
+     * @return the doctor
+     * @throws IllegalArgumentException if the schema's name is invalid
+     */
+    public static Doctor of(DataSource dataSource, String schema) {
+        return new Doctor(
+                Objects.requireNonNull(dataSource, "dataSource"),
+                new SchemaName(schema),
+                Duration.ofMinutes(5),
+                0.8,
+                64L << 20,
+                Duration.ofSeconds(5));
+    }
+
+    /**
+     * Sets the age from which a transaction is reported. The default is 5 minutes.
+     *
+     * @param age positive, and at most 365 days
+     * @return a doctor with this threshold
+     */
+    public Doctor longTransaction(Duration age) {
+        requireRange("longTransaction", age, Duration.ofDays(365));
+        return new Doctor(dataSource, schema, age, retentionUsed, bloatBytes, timeout);
+    }
+
+    /**
+     * Sets the share of a stream's retention that a child's oldest unread record may reach. The default is 0.8.
+     *
+     * @param share above 0, and at most 1
+     * @return a doctor with this threshold
+     */
+    public Doctor retentionUsed(double share) {
+        if (!(share > 0 && share <= 1)) {
+            throw new IllegalArgumentException("retentionUsed must be above 0 and at most 1, but is " + share);
+        }
+        return new Doctor(dataSource, schema, longTransaction, share, bloatBytes, timeout);
+    }
+
+    /**
+     * Sets the size below which a table is never reported as bloated. The default is 64 MiB.
+     *
+     * @param bytes zero or more
+     * @return a doctor with this threshold
+     */
+    public Doctor bloatBytes(long bytes) {
+        if (bytes < 0) {
+            throw new IllegalArgumentException("bloatBytes must not be negative, but is " + bytes);
+        }
+        return new Doctor(dataSource, schema, longTransaction, retentionUsed, bytes, timeout);
+    }
+
+    /**
+     * Sets how long the doctor waits for a connection, a statement or a notification. The default is 5 seconds.
+     *
+     * @param timeout positive, and at most 1 hour
+     * @return a doctor with this timeout
+     */
+    public Doctor timeout(Duration timeout) {
+        requireRange("timeout", timeout, Duration.ofHours(1));
+        return new Doctor(dataSource, schema, longTransaction, retentionUsed, bloatBytes, timeout);
+    }
+
+    /**
+     * Runs all checks. A check that cannot run yields a finding of severity {@link Severity#UNKNOWN}.
+     *
+     * @return the findings in the order of {@link Check}; empty if the database is healthy
+     * @throws dev.fanout.FanoutException if the data source gives no connection
+     */
+    public List<Finding> examine() {
+        throw new UnsupportedOperationException("examine");
+    }
+
+    private static void requireRange(String name, Duration value, Duration most) {
+        if (value.compareTo(Duration.ofMillis(1)) < 0 || value.compareTo(most) > 0) {
+            throw new IllegalArgumentException(name + " must be between 1 ms and " + most + ", but is " + value);
+        }
+    }
+
+    /** A kind of fault. Later releases may add constants. */
+    public enum Check {
+        /** The role lacks privileges that an appender or a runner needs. */
+        RIGHTS,
+        /** The server is a standby, or the role's sessions are read-only. */
+        STANDBY,
+        /** The data source leads through a pooler in transaction mode. */
+        POOLER,
+        /** A notification sent on one connection does not arrive on another. */
+        NOTIFY,
+        /** An old transaction holds back vacuum. */
+        LONG_TRANSACTION,
+        /** A sequence is behind its data, or has unsafe settings. */
+        SEQUENCES,
+        /** The schema is absent, or is not the version of this release. */
+        SCHEMA_VERSION,
+        /** Autovacuum is disabled, or a table of the store is bloated. */
+        VACUUM,
+        /** No live node runs an attached child. */
+        CHILD_NOT_RUN,
+        /** A child's oldest unread record is close to the end of the stream's retention. */
+        RETENTION
+    }
+
+    /** How urgent a finding is. */
+    public enum Severity {
+        /** The check could not run, so the fault may or may not be present. */
+        UNKNOWN,
+        /** fanout works, but is slower or at risk. */
+        WARNING,
+        /** fanout cannot start, does not deliver, or can lose events. */
+        ERROR
+    }
+
+    /**
+     * A fault, or a check that could not run. The texts contain names from the database: escape them for display.
+     *
+     * @param check the check that reports it
+     * @param severity how urgent it is
+     * @param problem what is wrong
+     * @param remedy what to do: one line of advice, then any SQL statements or commands, one per line
+     */
+    public record Finding(Check check, Severity severity, String problem, String remedy) {}
+}
