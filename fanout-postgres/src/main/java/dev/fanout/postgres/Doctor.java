@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres;
 
+import dev.fanout.postgres.internal.doctor.Examination;
+import dev.fanout.postgres.internal.doctor.Limits;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import java.time.Duration;
 import java.util.List;
@@ -104,13 +106,14 @@ public final class Doctor {
     }
 
     /**
-     * Runs all checks. A check that cannot run yields a finding of severity {@link Severity#UNKNOWN}.
+     * Runs all checks. A check that cannot run yields a finding of severity {@link Severity#UNKNOWN}. The call takes
+     * up to a heartbeat interval on a healthy database, and a lease length if a node has died.
      *
      * @return the findings in the order of {@link Check}; empty if the database is healthy
      * @throws dev.fanout.FanoutException if the data source gives no connection
      */
     public List<Finding> examine() {
-        throw new UnsupportedOperationException("examine");
+        return Examination.run(dataSource, schema, new Limits(longTransaction, retentionUsed, bloatBytes, timeout));
     }
 
     private static void requireRange(String name, Duration value, Duration most) {

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * returns any suspect connection unused and borrows again on a new thread, which has no transaction. The caller then uses that
  * second connection on its own thread. If the second connection is also in a transaction, the call is refused.
  */
-final class OutsideTransactionConnectionSource {
+public final class OutsideTransactionConnectionSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutsideTransactionConnectionSource.class);
 
@@ -36,14 +36,14 @@ final class OutsideTransactionConnectionSource {
     /** Whether the data source has returned a connection in autocommit mode, which then is its default. */
     private volatile boolean autoCommitByDefault;
 
-    OutsideTransactionConnectionSource(DataSource pool, Statements statements) {
+    public OutsideTransactionConnectionSource(DataSource pool, Statements statements) {
         this.pool = pool;
         this.statements = statements;
         this.exclusive = pool.getClass().getName().equals("com.zaxxer.hikari.HikariDataSource");
     }
 
     /** Borrows a connection for the store's own statements. */
-    Connection borrow() throws SQLException {
+    public Connection borrow() throws SQLException {
         // The engine's threads start no transactions of their own, and should not pay for a new thread per statement.
         return borrow(Thread.currentThread().getName().startsWith("fanout-"));
     }

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.doctor;
+
+import dev.fanout.postgres.Doctor.Check;
+import dev.fanout.postgres.Doctor.Finding;
+import dev.fanout.postgres.Doctor.Severity;
+import dev.fanout.postgres.internal.jdbc.SchemaName;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Collects the findings of one check, and formats their parts. */
+final class Report {
+
+    private static final Pattern PLAIN_WORD = Pattern.compile("\\w[\\w.-]*");
+    private static final int MAX_NAMES = 8;
+
+    private final Check check;
+    private final SchemaName schema;
+    private final List<Finding> findings = new ArrayList<>();
+
+    Report(Check check, SchemaName schema) {
+        this.check = check;
+        this.schema = schema;
+    }
+
+    /** Adds a finding whose remedy is a line of advice, followed by statements or commands. */
+    void add(Severity severity, String problem, String... remedy) {
+        findings.add(new Finding(check, severity, problem, String.join("\n", remedy)));
+    }
+
+    List<Finding> findings() {
+        return findings;
+    }
+
+    /** Returns a call of the command line, quoted for a POSIX shell. */
+    String command(String... words) {
+        return Arrays.stream(words)
+                .map(word -> PLAIN_WORD.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'")
+                .collect(Collectors.joining(
+                        " ", "fanout ", schema.value().equals("fanout") ? "" : " --schema " + schema.value()));
+    }
+
+    static String list(List<String> names) {
+        return names.size() <= MAX_NAMES
+                ? String.join(", ", names)
+                : String.join(", ", names.subList(0, MAX_NAMES)) + " and " + (names.size() - MAX_NAMES) + " more";
+    }
+
+    static String format(Duration time) {
+        if (time.toDays() > 0) {
+            return time.toDays() + " d " + time.toHoursPart() + " h";
+        }
+        if (time.toHours() > 0) {
+            return time.toHours() + " h " + time.toMinutesPart() + " min";
+        }
+        if (time.toMinutes() > 0) {
+            return time.toMinutes() + " min " + time.toSecondsPart() + " s";
+        }
+        return time.toSeconds() > 0 ? time.toSeconds() + " s" : time.toMillis() + " ms";
+    }
+}
