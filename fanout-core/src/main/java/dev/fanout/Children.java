@@ -73,8 +73,9 @@ public interface Children<T> {
     }
 
     /**
-     * A group of parked entities whose causes differ only in ids and numbers. Causes are compared by the first 200
-     * characters of their first line, ignoring words that contain a digit.
+     * A group of parked entities whose causes differ only in ids and numbers. Causes are compared by the first 300
+     * characters of their first line, ignoring words that contain a digit. A word consists of ASCII letters, digits,
+     * hyphens and underscores.
      *
      * @param key identifies the group; an opaque string of letters and digits
      * @param example the cause of the group's longest-parked entity

@@ -88,6 +88,7 @@ public interface Leases {
      * @param layout the streams and attached children
      * @param asked the partitions with pending requeue or discard requests
      * @param incarnation the current incarnation
+     * @param requestedRebuilds the children with a pending {@linkplain RebuildRequests rebuild request}
      */
     record Survey(
             List<Node> nodes,
@@ -96,7 +97,8 @@ public interface Leases {
             Map<StreamPartition, Long> heads,
             Layout layout,
             Set<Asked> asked,
-            Incarnation incarnation) {
+            Incarnation incarnation,
+            Set<String> requestedRebuilds) {
 
         /** Copies the collections. */
         public Survey {
@@ -106,6 +108,29 @@ public interface Leases {
             // Keep the given order, so that iteration is the same in every process.
             heads = Collections.unmodifiableMap(new LinkedHashMap<>(heads));
             asked = Set.copyOf(asked);
+            requestedRebuilds = Set.copyOf(requestedRebuilds);
+        }
+
+        /**
+         * Creates a survey without rebuild requests.
+         *
+         * @param nodes the nodes
+         * @param leases the leases
+         * @param ended the resources whose ownership another process ended
+         * @param heads the heads of the partitions
+         * @param layout the layout
+         * @param asked the partitions with requests
+         * @param incarnation the incarnation
+         */
+        public Survey(
+                List<Node> nodes,
+                List<Held> leases,
+                Set<String> ended,
+                Map<StreamPartition, Long> heads,
+                Layout layout,
+                Set<Asked> asked,
+                Incarnation incarnation) {
+            this(nodes, leases, ended, heads, layout, asked, incarnation, Set.of());
         }
     }
 

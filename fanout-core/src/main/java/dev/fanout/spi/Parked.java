@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi;
 
+import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -83,4 +86,70 @@ public interface Parked {
      * @return the entities, longest parked first
      */
     List<ParkedEntity> list(Layout.Attachment attachment, int limit);
+
+    /**
+     * A position in the order of parked entities: by parking time, then by entity number.
+     *
+     * @param parkedAt when the entity was parked
+     * @param entityNo the entity number
+     */
+    record Position(Instant parkedAt, long entityNo) {
+
+        /** The position before all entities. */
+        public static final Position START = new Position(Instant.EPOCH, 0);
+    }
+
+    /**
+     * Lists the parked entities after a position. The default throws {@link UnsupportedOperationException}.
+     *
+     * @param attachment the child's attachment
+     * @param cause the key of a group; empty for all parked entities
+     * @param after the position to start after
+     * @param limit the maximum number of entities
+     * @return the entities with their positions, in ascending order
+     */
+    default List<Map.Entry<Position, ParkedEntity>> page(
+            Layout.Attachment attachment, Optional<String> cause, Position after, int limit) {
+        throw unsupported("page");
+    }
+
+    /**
+     * Looks up a parked entity. The default throws {@link UnsupportedOperationException}.
+     *
+     * @param attachment the child's attachment
+     * @param entity the entity
+     * @return the entity and its failure, or empty if it is not parked
+     */
+    default Optional<ParkedEntity> find(Layout.Attachment attachment, EntityRef entity) {
+        throw unsupported("find");
+    }
+
+    /**
+     * Groups the parked entities as {@link ParkedCause} describes. A key has 1 to 64 lower-case hexadecimal digits. The
+     * default throws {@link UnsupportedOperationException}.
+     *
+     * @param attachment the child's attachment
+     * @param limit the maximum number of groups
+     * @return the groups, largest first; groups of equal size are ordered by their first position
+     */
+    default List<ParkedCause> causes(Layout.Attachment attachment, int limit) {
+        throw unsupported("causes");
+    }
+
+    /**
+     * Stores a request like {@link #request} for each entity of a group. The default throws {@link
+     * UnsupportedOperationException}.
+     *
+     * @param attachment the child's attachment
+     * @param cause the key of the group
+     * @param wish the requested action
+     * @return the number of entities affected
+     */
+    default long requestByCause(Layout.Attachment attachment, String cause, Wish wish) {
+        throw unsupported("requestByCause");
+    }
+
+    private UnsupportedOperationException unsupported(String method) {
+        return new UnsupportedOperationException(getClass().getName() + " does not implement Parked." + method);
+    }
 }

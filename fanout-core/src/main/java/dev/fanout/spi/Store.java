@@ -139,6 +139,17 @@ public interface Store<T> extends AutoCloseable {
     History history();
 
     /**
+     * Returns the operations on requests to start a rebuild.
+     *
+     * @return the same instance on every call
+     * @throws UnsupportedOperationException if the store does not override this method
+     */
+    default RebuildRequests rebuildRequests() {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " cannot store rebuild requests: override Store.rebuildRequests()");
+    }
+
+    /**
      * Returns the operations that erase entities.
      *
      * @return the same instance on every call

@@ -23,6 +23,7 @@ import dev.fanout.postgres.internal.notify.PostgresWakes;
 import dev.fanout.postgres.internal.queue.PostgresClaims;
 import dev.fanout.postgres.internal.queue.PostgresQueueInstances;
 import dev.fanout.postgres.internal.rebuild.PostgresHistoryAndRebuilds;
+import dev.fanout.postgres.internal.rebuild.PostgresRebuildRequests;
 import dev.fanout.postgres.internal.schema.DdlScript;
 import dev.fanout.postgres.internal.schema.StoreOpener;
 import dev.fanout.postgres.internal.topology.PostgresAttachments;
@@ -41,6 +42,7 @@ import dev.fanout.spi.Outbox;
 import dev.fanout.spi.Parked;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Queues;
+import dev.fanout.spi.RebuildRequests;
 import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
@@ -85,6 +87,7 @@ public final class PostgresStore implements Store<Connection> {
     private final PostgresLog log;
     private final PostgresTenantEventReader tenants;
     private final PostgresErasures erasures;
+    private final PostgresRebuildRequests rebuildRequests;
     private final PostgresCursors cursors;
     private final PostgresParked parked;
     private final PostgresAttachments attachments;
@@ -112,6 +115,7 @@ public final class PostgresStore implements Store<Connection> {
         this.log = new PostgresLog(storeContext);
         this.tenants = new PostgresTenantEventReader(storeContext);
         this.erasures = new PostgresErasures(storeContext);
+        this.rebuildRequests = new PostgresRebuildRequests(storeContext);
         this.cursors = new PostgresCursors(storeContext, settings.deliveries(), interceptor);
         this.parked = new PostgresParked(storeContext);
         this.attachments = new PostgresAttachments(storeContext);
@@ -284,6 +288,11 @@ public final class PostgresStore implements Store<Connection> {
     public Erasures erasures() {
         storeOpener.prepareToErase();
         return erasures;
+    }
+
+    @Override
+    public RebuildRequests rebuildRequests() {
+        return rebuildRequests;
     }
 
     @Override

@@ -28,7 +28,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link Children} on an engine's store.
@@ -38,6 +40,7 @@ import java.util.stream.Stream;
 public final class DefaultChildren<T> implements Children<T> {
 
     private static final int DEFAULT_LIST_LIMIT = 1_000;
+    private static final Pattern CAUSE_KEY = Pattern.compile("[0-9a-f]{1,64}");
 
     private final Engine<T> engine;
 
@@ -139,10 +142,42 @@ public final class DefaultChildren<T> implements Children<T> {
 
     @Override
     public List<ParkedEntity> parked(String child, int limit) {
-        if (limit < 1) {
-            throw new IllegalArgumentException("limit " + limit + " of parked entities; use 1 or more");
-        }
+        checkLimit(limit, "parked entities");
         return engine.store().parked().list(attached(child), limit);
+    }
+
+    @Override
+    public Optional<ParkedEntity> parked(String child, EntityRef entity) {
+        Objects.requireNonNull(entity, "entity");
+        return engine.store().parked().find(attached(child), entity);
+    }
+
+    @Override
+    public ParkedPage parkedPage(String child, @Nullable String cause, String from, int limit) {
+        Objects.requireNonNull(from, "from");
+        checkLimit(limit, "parked entities");
+        Optional<String> key = Optional.ofNullable(cause).map(DefaultChildren::causeKey);
+        return ParkedPages.read(engine.store().parked(), attached(child), key, from, limit);
+    }
+
+    @Override
+    public List<ParkedCause> parkedCauses(String child, int limit) {
+        checkLimit(limit, "causes");
+        return engine.store().parked().causes(attached(child), limit);
+    }
+
+    private static void checkLimit(int limit, String of) {
+        if (limit < 1) {
+            throw new IllegalArgumentException("limit " + limit + " of " + of + "; use 1 or more");
+        }
+    }
+
+    private static String causeKey(String cause) {
+        if (!CAUSE_KEY.matcher(Objects.requireNonNull(cause, "cause")).matches()) {
+            throw new IllegalArgumentException(
+                    "malformed cause key; use the key of a group, not the text of its cause");
+        }
+        return cause;
     }
 
     @Override
@@ -158,6 +193,27 @@ public final class DefaultChildren<T> implements Children<T> {
     @Override
     public boolean discard(String child, EntityRef entity) {
         return request(child, Optional.of(Objects.requireNonNull(entity, "entity")), Wish.DISCARD) > 0;
+    }
+
+    @Override
+    public long discard(String child) {
+        return request(child, Optional.empty(), Wish.DISCARD);
+    }
+
+    @Override
+    public long requeueByCause(String child, String cause) {
+        return requestByCause(child, causeKey(cause), Wish.REQUEUE);
+    }
+
+    @Override
+    public long discardByCause(String child, String cause) {
+        return requestByCause(child, causeKey(cause), Wish.DISCARD);
+    }
+
+    private long requestByCause(String child, String key, Wish wish) {
+        long entities = engine.store().parked().requestByCause(attached(child), key, wish);
+        engine.changed();
+        return entities;
     }
 
     private long request(String child, Optional<EntityRef> entity, Wish wish) {

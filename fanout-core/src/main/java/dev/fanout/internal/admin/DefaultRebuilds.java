@@ -3,40 +3,29 @@ package dev.fanout.internal.admin;
 
 import dev.fanout.Append;
 import dev.fanout.Baseline;
-import dev.fanout.ChildSpec;
-import dev.fanout.ChildSpec.Kind;
-import dev.fanout.Generations;
-import dev.fanout.Inspectable;
 import dev.fanout.Progress;
-import dev.fanout.Projection;
 import dev.fanout.Rebuild;
-import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.TransactionalProjection;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.rebuild.RebuildPlanner;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.topology.DeclarationMapper;
-import dev.fanout.internal.topology.LazyGenerationProjection;
-import dev.fanout.internal.topology.ProjectionCapabilities;
-import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
-import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
-import dev.fanout.spi.ProjectionAdapter;
+import dev.fanout.spi.RebuildRequests;
+import dev.fanout.spi.RebuildRequests.Answer;
 import dev.fanout.spi.Store;
-import dev.fanout.spi.Upstream;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -49,6 +38,7 @@ import java.util.function.Consumer;
 public final class DefaultRebuilds<T> implements Rebuilds<T> {
 
     private static final long POLL_INTERVAL = Duration.ofMillis(200).toNanos();
+    private static final Duration LONGEST_REQUEST = Duration.ofDays(1);
 
     private final Engine<T> engine;
     private final BiConsumer<T, List<Append>> append;
@@ -66,120 +56,75 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     @Override
     public Rebuild start(String child, Option... options) {
         Objects.requireNonNull(child, "child");
-        Objects.requireNonNull(options, "options");
-        Set<Option> how = Set.copyOf(ArgumentChecks.requireNonNullElements("options", Arrays.asList(options)));
+        Set<Option> how = optionSet(options);
         Store<T> store = engine.requireOpen();
-        ChildSpec<T> spec = engine.childRegistry()
-                .find(child)
-                .orElseThrow(() -> new UnknownChildException(
-                        child,
-                        engine.childRegistry().all().stream()
-                                .map(ChildSpec::name)
-                                .toList(),
-                        "in this process, whose code it needs: declare it, or attach a ChildSpec"));
-        boolean effects = how.contains(Option.SIDE_EFFECTS);
-        Form form = how.contains(Option.DRILL) ? Form.DRILL : how.contains(Option.BESIDE) ? Form.BESIDE : Form.IN_PLACE;
-        check(spec, form);
-        // MUST NOT use the cached layout: another process may have reattached the child differently.
-        Layout layout = store.leases().survey().layout();
-        boolean empties =
-                form == Form.IN_PLACE && implementsReset(serving(spec, layout), spec.transactional() == null ? 0 : 1);
-        if (form == Form.IN_PLACE && !effects && !empties) {
-            throw refused(
-                    spec,
-                    "its projection does not implement reset(), which is usual if its effects can't be undone:"
-                            + " override reset(), also in what open(..) of Generations returns, or pass SIDE_EFFECTS to repeat"
-                            + " all effects");
-        }
-        UpstreamChain upstreamChain =
-                UpstreamChain.requireComplete(spec, engine.engineConfig(), engine.childRegistry(), layout);
-        Instant pruned = layout.stream(upstreamChain.root())
-                .map(root -> store.history().pruned().get(root.no()))
-                .orElse(null);
-        if (pruned != null && !how.contains(Option.INCOMPLETE)) {
-            throw refused(
-                    spec,
-                    "events before " + pruned
-                            + " were pruned from its history; pass INCOMPLETE to rebuild without them");
-        }
-        boolean hadOthers = layout.attachment(child)
-                .filter(attached ->
-                        Upstream.roots(attached, store.attachments().all()).size() > 1)
-                .isPresent();
-        if (hadOthers && !how.contains(Option.INCOMPLETE)) {
-            throw refused(
-                    spec,
-                    "it also got events of another stream, through a child that is detached, and would get none of these; pass"
-                            + " INCOMPLETE to rebuild without them");
-        }
         store.history()
-                .begin(new History.Order(child, form, empties, effects, DeclarationMapper.epoch(store.platform())));
+                .begin(new RebuildPlanner<>(store, engine.engineConfig(), engine.childRegistry()).order(child, how));
         engine.changed();
         return store.history().latest(child).orElseThrow();
     }
 
-    private void check(ChildSpec<T> child, Form form) {
-        if (child.kind() == Kind.STREAM) {
-            List<String> below = engine.childRegistry().all().stream()
-                    .filter(other -> Objects.equals(other.stream(), child.target()))
-                    .map(ChildSpec::name)
-                    .toList();
-            throw refused(
-                    child,
-                    "it publishes to stream '" + child.target()
-                            + "', whose events are in the history anyway: rebuild the children of that stream: "
-                            + below);
-        }
-        if (child.kind() == Kind.QUEUE) {
-            throw refused(
-                    child,
-                    "its instances must not process completed items again: register an instance that starts at the"
-                            + " beginning");
-        }
-        if (form == Form.BESIDE && ProjectionCapabilities.generations(child) == null) {
-            throw refused(
-                    child,
-                    "its projection has only one generation: let it implement Generations, or rebuild it in place");
-        }
-        if (form == Form.DRILL && !(ProjectionCapabilities.generations(child) instanceof Inspectable)) {
-            throw refused(child, "its generations can't be compared: let its projection implement Inspectable");
-        }
+    private static Set<Option> optionSet(Option... options) {
+        Objects.requireNonNull(options, "options");
+        return Set.copyOf(ArgumentChecks.requireNonNullElements("options", Arrays.asList(options)));
     }
 
-    /** Returns the serving projection. After a rebuild beside, this differs from the declared one. */
-    private static Object serving(ChildSpec<?> child, Layout layout) {
-        Object declared = Objects.requireNonNull(LazyGenerationProjection.projectionOf(child));
-        int generation = layout.attachment(child.name())
-                .map(Layout.Attachment::generation)
-                .orElse(0);
-        Generations<?> generations = ProjectionCapabilities.generations(child);
-        if (generation == 0 || generations == null) {
-            return declared;
+    @Override
+    public Rebuild request(String child, Duration timeout, Option... options) {
+        Set<Option> how = optionSet(options);
+        if (Objects.requireNonNull(timeout, "timeout").compareTo(Duration.ZERO) <= 0
+                || timeout.compareTo(LONGEST_REQUEST) > 0) {
+            throw new IllegalArgumentException(
+                    "timeout " + timeout + " of a rebuild request; use more than zero and at most one day");
         }
+        History history = known(child);
+        RebuildRequests.Request request = new RebuildRequests.Request(UUID.randomUUID(), child, how);
+        engine.store().rebuildRequests().submit(request, timeout);
+        engine.changed();
+        Optional<String> refusal = awaitAnswer(request.id(), timeout)
+                .orElseGet(() -> withdraw(request, timeout))
+                .refusal();
+        if (refusal.isPresent()) {
+            throw new StartRefusedException(refusal.get());
+        }
+        engine.changed();
+        return history.latest(child).orElseThrow();
+    }
+
+    private Optional<Answer> awaitAnswer(UUID request, Duration timeout) {
+        Platform platform = engine.store().platform();
+        long end = platform.nanoTime() + timeout.toNanos();
+        Optional<Answer> answer = Optional.empty();
+        long left = timeout.toNanos();
+        while (answer.isEmpty() && left > 0) {
+            platform.await(new CompletableFuture<>(), Math.min(left, POLL_INTERVAL));
+            if (Thread.currentThread().isInterrupted()) {
+                break;
+            }
+            answer = engine.requireOpen().rebuildRequests().answer(request);
+            left = end - platform.nanoTime();
+        }
+        return answer;
+    }
+
+    /** Returns the final answer, which is a node's if that was stored first. */
+    private Answer withdraw(RebuildRequests.Request request, Duration timeout) {
+        // A connection pool may refuse an interrupted thread.
+        boolean interrupted = Thread.interrupted();
+        String reason = "child '" + request.child() + "' is not rebuilt: "
+                + (interrupted
+                        ? "the request was withdrawn because its thread was interrupted"
+                        : "no node started the rebuild within " + timeout
+                                + "; start a process that declares the child, or allow more time");
         try {
-            return generations.open(generation);
-        } catch (Exception failure) {
-            throw new StartRefusedException(
-                    "child '" + child.name() + "' is not rebuilt: its generation " + generation + " can't be opened: "
-                            + failure,
-                    failure);
+            RebuildRequests requests = engine.requireOpen().rebuildRequests();
+            requests.refuse(request.id(), reason);
+            return requests.answer(request.id()).orElseGet(() -> new Answer(Optional.of(reason)));
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
-    }
-
-    /** Checks in advance, because the default {@code reset} would throw only after the child has been stopped. */
-    private static boolean implementsReset(Object projection, int parameters) {
-        if (projection instanceof ProjectionAdapter adapter) {
-            return adapter.canReset();
-        }
-        return Arrays.stream(projection.getClass().getMethods())
-                .filter(method -> method.getName().equals("reset"))
-                .filter(method -> method.getParameterCount() == parameters)
-                .anyMatch(method ->
-                        !Set.of(Projection.class, TransactionalProjection.class).contains(method.getDeclaringClass()));
-    }
-
-    private static StartRefusedException refused(ChildSpec<?> child, String why) {
-        return new StartRefusedException("child '" + child.name() + "' is not rebuilt: " + why);
     }
 
     @Override

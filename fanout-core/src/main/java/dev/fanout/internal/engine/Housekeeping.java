@@ -6,6 +6,8 @@ import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cluster.RestoreDetector;
 import dev.fanout.internal.cluster.UnownedChildMonitor;
 import dev.fanout.internal.rebuild.DrillScheduler;
+import dev.fanout.internal.rebuild.RebuildPlanner;
+import dev.fanout.internal.rebuild.RebuildRequestWorker;
 import dev.fanout.internal.retention.HistoryRetentionWorker;
 import dev.fanout.internal.retention.RetentionWorker;
 import dev.fanout.internal.runtime.SanitizingLogger;
@@ -18,6 +20,8 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Incarnation;
 import dev.fanout.spi.Leases.Node;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +41,7 @@ final class Housekeeping<T> {
     private final DeclarationDriftMonitor declarationDriftMonitor;
     private final UnownedChildMonitor unownedChildMonitor;
     private final WorkerRunner historyRetention;
+    private final WorkerRunner rebuildRequests;
     private volatile @Nullable Lease retentionLease;
 
     Housekeeping(NodeContext<T> node, ChildRegistry<T> childRegistry, Runnable onRestore) {
@@ -49,6 +54,8 @@ final class Housekeeping<T> {
         this.unownedChildMonitor = new UnownedChildMonitor(config.settings().leaseLength(), config.listener());
         this.historyRetention = node.runner(
                 new HistoryRetentionWorker(() -> retentionLease, node.store(), config.settings(), node.leaseGuard()));
+        this.rebuildRequests =
+                node.runner(new RebuildRequestWorker(new RebuildPlanner<>(node.store(), config, childRegistry)));
     }
 
     WorkerRunner beginRetention(Lease lease) {
@@ -71,9 +78,16 @@ final class Housekeeping<T> {
         }
     }
 
-    /** Stops history retention. The future completes when its last batch has ended. */
+    /** Stops history retention and rebuild requests. The future completes when their last steps have ended. */
     Future<Void> stop() {
-        return historyRetention.stop();
+        return CompletableFuture.allOf(historyRetention.stop(), rebuildRequests.stop());
+    }
+
+    /** Executes requests on another thread, because starting a rebuild counts the history and may call user code. */
+    void executeRebuildRequests(Set<String> children) {
+        if (children.stream().anyMatch(child -> childRegistry.find(child).isPresent())) {
+            rebuildRequests.signal();
+        }
     }
 
     void detectRestore(Incarnation incarnation) {

@@ -335,6 +335,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             refreshCapabilities();
         }
         cursors.onSurvey(survey);
+        housekeeping.executeRebuildRequests(survey.requestedRebuilds());
     }
 
     @Override

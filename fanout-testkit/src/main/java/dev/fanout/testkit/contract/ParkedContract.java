@@ -4,6 +4,7 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.fanout.Children.ParkedCause;
 import dev.fanout.ParkedEntity;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Aside;
@@ -17,6 +18,7 @@ import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Parked.Position;
 import dev.fanout.spi.Parked.Request;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Store;
@@ -298,6 +300,100 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         assertThat(store.cursors().gates(child("search"), List.of(a))).isEmpty();
         assertThat(events(a, 10, 1_000)).isEmpty();
         assertThat(store.parked().list(child("search"), 10)).isEmpty();
+    }
+
+    @Test
+    void a_page_continues_after_a_position_even_if_that_entity_is_no_longer_parked() {
+        parkAll();
+        List<Map.Entry<Position, ParkedEntity>> first = page(Optional.empty(), Position.START, 1);
+        assertThat(first).extracting(Map.Entry::getValue).containsExactly(listed(0));
+        Position after = first.get(0).getKey();
+        assertThat(page(Optional.empty(), after, 10))
+                .extracting(Map.Entry::getValue)
+                .containsExactly(listed(1));
+
+        checkpoint(Map.of(), freeing(new Freed(a, 3, true)));
+
+        List<Map.Entry<Position, ParkedEntity>> second = page(Optional.empty(), after, 10);
+        assertThat(second).extracting(entry -> entry.getValue().entity().id()).containsExactly("b");
+        assertThat(page(Optional.empty(), second.get(0).getKey(), 10)).isEmpty();
+    }
+
+    @Test
+    void a_parked_entity_is_found_by_its_name() {
+        parkAll();
+        assertThat(store.parked().find(child("search"), AppendBuilder.asset("a")))
+                .contains(listed(0));
+        assertThat(store.parked().find(child("search"), AppendBuilder.asset("c")))
+                .isEmpty();
+        assertThat(store.parked().find(child("table"), AppendBuilder.asset("a")))
+                .isEmpty();
+    }
+
+    @Test
+    void causes_that_differ_only_in_ids_numbers_and_later_lines_form_one_group() {
+        String first = "asset 7 (abcdefab-cdef-4abc-8def-abcdefabcdef) took 1.5s\nat one place";
+        parkWith(first, "asset p_1234 (0f8fad5b-d9cb-469f-a165-70867728950e) took 12.25s\nat another");
+
+        assertThat(causes(10)).singleElement().satisfies(group -> {
+            assertThat(group.key()).matches("[0-9a-f]{1,64}");
+            assertThat(group.example()).isEqualTo(first);
+            assertThat(group.entities()).isEqualTo(2);
+            assertThat(group.oldest()).isEqualTo(listed(0).parkedAt());
+        });
+        assertThat(store.parked().causes(child("table"), 10)).isEmpty();
+    }
+
+    @Test
+    void the_length_of_an_id_does_not_split_a_group_of_long_causes() {
+        String rest = " was rejected by the index".repeat(100);
+        parkWith("1" + rest, "1234567" + rest);
+        assertThat(causes(10)).extracting(ParkedCause::entities).containsExactly(2L);
+    }
+
+    @Test
+    void an_entity_that_fails_for_another_cause_moves_to_that_group() {
+        parkWith("too large", "malformed");
+        assertThat(causes(10)).extracting(ParkedCause::example).containsExactly("too large", "malformed");
+        assertThat(causes(1)).hasSize(1);
+
+        checkpoint(Map.of(), new Parking(List.of(new Blocked(a, 1, "malformed", 1, 0)), List.of(), List.of()));
+
+        assertThat(causes(10)).extracting(ParkedCause::entities).containsExactly(2L);
+    }
+
+    @Test
+    void a_page_and_a_request_by_cause_cover_only_that_group() {
+        parkWith("too large", "malformed");
+        String key = causes(10).get(1).key();
+
+        assertThat(page(Optional.of(key), Position.START, 10))
+                .extracting(Map.Entry::getValue)
+                .containsExactly(listed(1));
+        assertThat(store.parked().requestByCause(child("search"), "0", Wish.DISCARD))
+                .isZero();
+        assertThat(store.parked().requestByCause(child("table"), key, Wish.DISCARD))
+                .isZero();
+        assertThat(store.parked().requestByCause(child("search"), key, Wish.DISCARD))
+                .isEqualTo(1);
+        assertThat(requests()).containsExactly(new Request(b, AppendBuilder.asset("b"), Wish.DISCARD, 1, 1));
+    }
+
+    private List<Map.Entry<Position, ParkedEntity>> page(Optional<String> cause, Position after, int limit) {
+        return store.parked().page(child("search"), cause, after, limit);
+    }
+
+    private List<ParkedCause> causes(int limit) {
+        return store.parked().causes(child("search"), limit);
+    }
+
+    private void parkWith(String causeOfA, String causeOfB) {
+        checkpoint(
+                Map.of(),
+                new Parking(
+                        List.of(new Blocked(a, 1, causeOfA, 1, 0), new Blocked(b, 1, causeOfB, 1, 0)),
+                        List.of(parkedEvent(0), parkedEvent(1)),
+                        List.of()));
     }
 
     private void parkAll() {

@@ -240,6 +240,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Requests to start a rebuild. */
+    @Nested
+    class RequestingRebuilds extends RebuildRequestContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** State that a rebuilt attachment starts with and inherits. */
     @Nested
     class SwitchingGenerations extends GenerationContract<T> {

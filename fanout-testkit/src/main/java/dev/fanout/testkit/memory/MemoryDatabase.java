@@ -39,6 +39,7 @@ public final class MemoryDatabase {
     final Transactions transactions = new Transactions(this);
     final EntityTable entities = new EntityTable(undoLog);
     final ErasureTable erasures = new ErasureTable(undoLog);
+    final RebuildRequestTable rebuildRequests = new RebuildRequestTable(undoLog);
     final OutboxTable outbox;
     final LogTable log = new LogTable(undoLog);
     final LayoutTable layout = new LayoutTable(undoLog);

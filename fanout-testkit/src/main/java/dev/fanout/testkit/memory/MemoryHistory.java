@@ -47,31 +47,33 @@ final class MemoryHistory implements History {
 
     @Override
     public boolean begin(Order order) {
-        return nodeConnection.write(() -> {
-            Attachment child = requireActive(order.child());
-            Optional<RebuildRow> running = running(order.child());
-            if (running.isPresent()) {
-                checkSame(order, running.get());
-                return false;
-            }
-            rebuildCursors.checkSealedPartitions(child);
-            Upstream.checkRebuildable(child, database.layout.children());
-            Attachment backfilled = order.form() != Form.IN_PLACE
-                    ? database.layout.addGeneration(child, 1 + maxGeneration(child), order.epoch())
-                    : database.layout.renew(child, order.epoch());
-            partitions(child)
-                    .forEach(at -> database.cursors.attach(
-                            backfilled, at.partition(), rebuildCursors.startPosition(child, at)));
-            if (order.form() == Form.IN_PLACE) {
-                revokeLeases(child);
-                rebuildCursors.inheritGates(child, backfilled, partitions(child), order.effects());
-            }
-            database.rebuilds.began(backfilled.no(), new Beginning(now(), 0));
-            database.rebuilds.add(
-                    rebuildRow(order, backfilled, Math.max(maxGeneration(child), backfilled.generation())));
-            database.wakes.changed();
-            return true;
-        });
+        return nodeConnection.write(() -> start(order));
+    }
+
+    /** Starts a rebuild in the caller's transaction. */
+    boolean start(Order order) {
+        Attachment child = requireActive(order.child());
+        Optional<RebuildRow> running = running(order.child());
+        if (running.isPresent()) {
+            checkSame(order, running.get());
+            return false;
+        }
+        rebuildCursors.checkSealedPartitions(child);
+        Upstream.checkRebuildable(child, database.layout.children());
+        Attachment backfilled = order.form() != Form.IN_PLACE
+                ? database.layout.addGeneration(child, 1 + maxGeneration(child), order.epoch())
+                : database.layout.renew(child, order.epoch());
+        partitions(child)
+                .forEach(at ->
+                        database.cursors.attach(backfilled, at.partition(), rebuildCursors.startPosition(child, at)));
+        if (order.form() == Form.IN_PLACE) {
+            revokeLeases(child);
+            rebuildCursors.inheritGates(child, backfilled, partitions(child), order.effects());
+        }
+        database.rebuilds.began(backfilled.no(), new Beginning(now(), 0));
+        database.rebuilds.add(rebuildRow(order, backfilled, Math.max(maxGeneration(child), backfilled.generation())));
+        database.wakes.changed();
+        return true;
     }
 
     private Attachment requireActive(String child) {

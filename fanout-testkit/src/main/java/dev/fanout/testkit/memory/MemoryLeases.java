@@ -52,8 +52,8 @@ final class MemoryLeases implements Leases {
                 layout(),
                 Stream.concat(database.parked.partitionsWithRequests().stream(), database.queues.partitionsToCatchUp())
                         .collect(Collectors.toSet()),
-                new Incarnation(
-                        database.layout.incarnation(), database.layout.isRestored(), database.erasures.count())));
+                new Incarnation(database.layout.incarnation(), database.layout.isRestored(), database.erasures.count()),
+                database.rebuildRequests.pendingChildren(database.clock)));
     }
 
     private Layout layout() {

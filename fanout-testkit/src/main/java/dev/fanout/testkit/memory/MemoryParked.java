@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /** Implements {@link Parked} in memory. */
 final class MemoryParked implements Parked {
@@ -43,8 +46,17 @@ final class MemoryParked implements Parked {
 
     @Override
     public long request(Layout.Attachment attachment, Optional<EntityRef> entity, Wish action) {
+        return notifying(() -> submitRequest(attachment, entity, action));
+    }
+
+    @Override
+    public long requestByCause(Layout.Attachment attachment, String cause, Wish action) {
+        return notifying(() -> database.parked.requestByCause(attachment, cause, action));
+    }
+
+    private long notifying(LongSupplier request) {
         return nodeConnection.write(() -> {
-            long affected = submitRequest(attachment, entity, action);
+            long affected = request.getAsLong();
             if (affected > 0) {
                 database.wakes.requested();
             }
@@ -64,5 +76,23 @@ final class MemoryParked implements Parked {
     @Override
     public List<ParkedEntity> list(Layout.Attachment attachment, int limit) {
         return nodeConnection.read(() -> database.parked.list(attachment.no(), limit, database.entities));
+    }
+
+    @Override
+    public List<Map.Entry<Position, ParkedEntity>> page(
+            Layout.Attachment attachment, Optional<String> cause, Position after, int limit) {
+        return nodeConnection.read(() -> database.parked.page(attachment, cause, after, limit, database.entities));
+    }
+
+    @Override
+    public Optional<ParkedEntity> find(Layout.Attachment attachment, EntityRef entity) {
+        return nodeConnection.read(() -> database.entities
+                .row(entity)
+                .flatMap(row -> database.parked.find(attachment, row.no(), database.entities)));
+    }
+
+    @Override
+    public List<ParkedCause> causes(Layout.Attachment attachment, int limit) {
+        return nodeConnection.read(() -> database.parked.causes(attachment, limit));
     }
 }

@@ -19,6 +19,7 @@ import dev.fanout.spi.Outbox;
 import dev.fanout.spi.Parked;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Queues;
+import dev.fanout.spi.RebuildRequests;
 import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
@@ -46,6 +47,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     private final MemoryLog log;
     private final MemoryTenants tenants;
     private final MemoryErasures erasures;
+    private final MemoryRebuildRequests rebuildRequests;
     private final MemoryCursors cursors;
     private final MemoryParked parked;
     private final MemoryAttachments attachments;
@@ -69,6 +71,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.log = new MemoryLog(database, nodeConnection, storeConfig);
         this.tenants = new MemoryTenants(database, nodeConnection, storeConfig);
         this.erasures = new MemoryErasures(database, nodeConnection, appends, platform);
+        this.rebuildRequests = new MemoryRebuildRequests(database, nodeConnection, storeConfig);
         this.cursors = new MemoryCursors(database, nodeConnection, storeConfig);
         this.parked = new MemoryParked(database, nodeConnection, storeConfig);
         this.queues = new MemoryQueues(database, nodeConnection, storeConfig);
@@ -205,6 +208,11 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     @Override
     public Erasures erasures() {
         return erasures;
+    }
+
+    @Override
+    public RebuildRequests rebuildRequests() {
+        return rebuildRequests;
     }
 
     @Override

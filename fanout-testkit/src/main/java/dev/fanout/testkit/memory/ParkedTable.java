@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.spi.Cursors.Advance;
@@ -10,6 +11,7 @@ import dev.fanout.spi.Cursors.Freed;
 import dev.fanout.spi.Erasures;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases;
+import dev.fanout.spi.Parked.Position;
 import dev.fanout.spi.Parked.Request;
 import dev.fanout.spi.Parked.Wish;
 import java.time.Duration;
@@ -17,6 +19,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -33,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Stores parked entities and their events. */
 final class ParkedTable {
+
+    private static final Comparator<Position> OLDEST_FIRST =
+            Comparator.comparing(Position::parkedAt).thenComparingLong(Position::entityNo);
 
     private final Map<ParkedKey, ParkedRow> entities = new HashMap<>();
     private final Map<ParkedKey, NavigableMap<Long, LogTable.LogRow>> events = new HashMap<>();
@@ -62,6 +68,14 @@ final class ParkedTable {
             PendingRequest later = pending > other.answered() ? requestCount : null;
             return new ParkedRow(
                     parkedKey, partition, other, attempts + other.attempts(), parkedAt, now, pending, later);
+        }
+
+        Position position() {
+            return new Position(parkedAt, parkedKey.entity());
+        }
+
+        String causeKey() {
+            return CauseKeys.of(cause.cause());
         }
 
         ParkedRow in(int other) {
@@ -215,10 +229,20 @@ final class ParkedTable {
 
     /** Records a request for an entity, or for all entities, and returns the number affected. */
     long request(Layout.Attachment attachment, Optional<Long> entity, Wish action) {
-        List<ParkedRow> selected = rows(attachment)
-                .filter(row ->
-                        entity.isEmpty() || entity.get() == row.parkedKey().entity())
-                .sorted(Comparator.comparingLong(row -> row.parkedKey().entity()))
+        return requestEach(
+                rows(attachment)
+                        .filter(row -> entity.isEmpty()
+                                || entity.get() == row.parkedKey().entity()),
+                action);
+    }
+
+    long requestByCause(Layout.Attachment attachment, String key, Wish action) {
+        return requestEach(rows(attachment).filter(row -> row.causeKey().equals(key)), action);
+    }
+
+    private long requestEach(Stream<ParkedRow> rows, Wish action) {
+        List<ParkedRow> selected = rows.sorted(
+                        Comparator.comparingLong(row -> row.parkedKey().entity()))
                 .toList();
         for (ParkedRow row : selected) {
             NavigableMap<Long, LogTable.LogRow> waiting = events(row.parkedKey());
@@ -263,6 +287,42 @@ final class ParkedTable {
                 .limit(limit)
                 .flatMap(row -> listed(row, stored).stream())
                 .toList();
+    }
+
+    List<Map.Entry<Position, ParkedEntity>> page(
+            Layout.Attachment attachment, Optional<String> key, Position after, int limit, EntityTable stored) {
+        return oldestFirst(attachment)
+                .filter(row -> OLDEST_FIRST.compare(row.position(), after) > 0)
+                .filter(row -> key.isEmpty() || key.get().equals(row.causeKey()))
+                .limit(limit)
+                .flatMap(row -> listed(row, stored).map(entity -> Map.entry(row.position(), entity)).stream())
+                .toList();
+    }
+
+    Optional<ParkedEntity> find(Layout.Attachment attachment, long entity, EntityTable stored) {
+        return Optional.ofNullable(entities.get(new ParkedKey(attachment.no(), entity)))
+                .flatMap(row -> listed(row, stored));
+    }
+
+    List<ParkedCause> causes(Layout.Attachment attachment, int limit) {
+        Map<String, List<ParkedRow>> groups = oldestFirst(attachment)
+                .collect(Collectors.groupingBy(ParkedRow::causeKey, LinkedHashMap::new, Collectors.toList()));
+        return groups.entrySet().stream()
+                .map(group -> {
+                    ParkedRow oldest = group.getValue().get(0);
+                    return new ParkedCause(
+                            group.getKey(),
+                            oldest.cause().cause(),
+                            group.getValue().size(),
+                            oldest.parkedAt());
+                })
+                .sorted(Comparator.comparingLong(ParkedCause::entities).reversed())
+                .limit(limit)
+                .toList();
+    }
+
+    private Stream<ParkedRow> oldestFirst(Layout.Attachment attachment) {
+        return rows(attachment).sorted(Comparator.comparing(ParkedRow::position, OLDEST_FIRST));
     }
 
     private Optional<ParkedEntity> listed(ParkedRow row, EntityTable stored) {

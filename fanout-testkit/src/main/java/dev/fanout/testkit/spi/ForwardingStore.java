@@ -14,6 +14,7 @@ import dev.fanout.spi.Outbox;
 import dev.fanout.spi.Parked;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Queues;
+import dev.fanout.spi.RebuildRequests;
 import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
@@ -72,6 +73,11 @@ public abstract class ForwardingStore<T> implements Store<T> {
     @Override
     public Tenants tenants() {
         return store.tenants();
+    }
+
+    @Override
+    public RebuildRequests rebuildRequests() {
+        return store.rebuildRequests();
     }
 
     @Override

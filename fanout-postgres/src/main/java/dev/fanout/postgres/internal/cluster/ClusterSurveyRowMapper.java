@@ -42,6 +42,7 @@ final class ClusterSurveyRowMapper {
     private final Map<Integer, List<Integer>> sealedSets = new HashMap<>();
     private final Map<Integer, Integer> barriers = new HashMap<>();
     private final Set<Asked> asked = new HashSet<>();
+    private final Set<String> requestedRebuilds = new HashSet<>();
     private Incarnation incarnation = new Incarnation(0, false);
     private final AtomicInteger highestIncarnation;
 
@@ -60,6 +61,7 @@ final class ClusterSurveyRowMapper {
             case "change" -> addChange(row);
             case "sealed" -> sealedSets.put(row.getInt("no"), sizes(row));
             case "barrier" -> barriers.put(row.getInt("no"), row.getInt("partition"));
+            case "requested" -> requestedRebuilds.add(row.getString("name"));
             case "rebuild" -> rebuilds.add(rebuild(row));
             case "incarnation" -> incarnation = incarnation(row);
             default -> heads.put(new StreamPartition(row.getInt("no"), row.getInt("partition")), row.getLong("value"));
@@ -98,7 +100,8 @@ final class ClusterSurveyRowMapper {
                 heads,
                 new Layout(withSets(), withGenerations(), rebuilds, barriers),
                 asked,
-                incarnation);
+                incarnation,
+                requestedRebuilds);
     }
 
     private List<Layout.Attachment> withGenerations() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
@@ -18,6 +19,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -100,11 +102,20 @@ public final class PostgresParked implements Parked {
 
     @Override
     public long request(Attachment attachment, Optional<EntityRef> entity, Wish action) {
+        return submit(attachment, entity.orElse(null), null, action);
+    }
+
+    @Override
+    public long requestByCause(Attachment attachment, String cause, Wish action) {
+        return submit(attachment, null, cause, action);
+    }
+
+    private long submit(Attachment attachment, @Nullable EntityRef entity, @Nullable String cause, Wish action) {
         return connectionRunner.<Long, RuntimeException>transaction("requesting a requeue or discard", connection -> {
             try (PreparedStatement begin = connection.prepareStatement(statements.get("jdbc/begin-open"))) {
                 begin.execute();
             }
-            long requested = storeRequest(connection, attachment, entity.orElse(null), action);
+            long requested = storeRequest(connection, attachment, entity, cause, action);
             if (requested > 0) {
                 notifyOwners(connection);
             }
@@ -112,7 +123,12 @@ public final class PostgresParked implements Parked {
         });
     }
 
-    private long storeRequest(Connection connection, Attachment attachment, @Nullable EntityRef entity, Wish action)
+    private long storeRequest(
+            Connection connection,
+            Attachment attachment,
+            @Nullable EntityRef entity,
+            @Nullable String cause,
+            Wish action)
             throws SQLException {
         try (PreparedStatement statement =
                 connection.prepareStatement(statements.get("cursor/request-parked-action"))) {
@@ -122,6 +138,7 @@ public final class PostgresParked implements Parked {
                     .add(entity == null ? null : entity.id())
                     .add(attachment.no())
                     .add(entity == null)
+                    .add(cause)
                     .add(action.name());
             return MultiResults.of(statement).number();
         }
@@ -147,6 +164,55 @@ public final class PostgresParked implements Parked {
                     }
                     return parked;
                 }
+            }
+        });
+    }
+
+    @Override
+    public List<Map.Entry<Position, ParkedEntity>> page(
+            Attachment attachment, Optional<String> cause, Position after, int limit) {
+        return connectionRunner.autocommit("listing parked entities", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/page-parked"))) {
+                Parameters.of(statement)
+                        .add(attachment.no())
+                        .add(cause.orElse(null))
+                        .add(after.parkedAt().toString())
+                        .add(after.entityNo())
+                        .add(limit);
+                return MultiResults.of(statement).all(row -> {
+                    ParkedEntity entity = entity(row);
+                    return Map.entry(new Position(entity.parkedAt(), row.getLong(11)), entity);
+                });
+            }
+        });
+    }
+
+    @Override
+    public Optional<ParkedEntity> find(Attachment attachment, EntityRef entity) {
+        return connectionRunner.autocommit("reading a parked entity", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/find-parked"))) {
+                Parameters.of(statement)
+                        .add(attachment.no())
+                        .add(entity.tenant())
+                        .add(entity.type())
+                        .add(entity.id());
+                return MultiResults.of(statement).all(PostgresParked::entity).stream()
+                        .findFirst();
+            }
+        });
+    }
+
+    @Override
+    public List<ParkedCause> causes(Attachment attachment, int limit) {
+        return connectionRunner.autocommit("grouping parked entities", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/group-parked"))) {
+                Parameters.of(statement).add(attachment.no()).add(limit).add(attachment.no());
+                return MultiResults.of(statement)
+                        .all(row -> new ParkedCause(
+                                row.getString(1),
+                                row.getString(2),
+                                row.getLong(3),
+                                EventRowMapper.instant(row.getLong(4))));
             }
         });
     }

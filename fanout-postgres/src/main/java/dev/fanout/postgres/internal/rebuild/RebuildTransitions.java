@@ -24,6 +24,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,42 +57,70 @@ final class RebuildTransitions {
     private record BackfillTarget(int attachment, int generation) {}
 
     boolean begin(Order order) {
-        long events = connectionRunner.autocommit("counting events", connection -> {
+        long events = countEvents();
+        String channel = storeContext.channelNames().released();
+        return connectionRunner.<Boolean, RuntimeException>transaction(
+                "rebuilding " + order.child(), connection -> start(connection, order, events, channel));
+    }
+
+    /** Starts a rebuild and answers its request, or rolls back and returns false if the request is not pending. */
+    boolean beginRequested(UUID request, Order order) {
+        long events = countEvents();
+        String channel = storeContext.channelNames().released();
+        try {
+            return connectionRunner.<Boolean, AbortTransition>transaction("rebuilding " + order.child(), connection -> {
+                start(connection, order, events, channel);
+                try (PreparedStatement statement =
+                        connection.prepareStatement(statements.get("rebuild/accept-rebuild-request"))) {
+                    Parameters.of(statement).add(request.toString()).add(storeContext.idleTimeout());
+                    if (!MultiResults.of(statement).any()) {
+                        throw new AbortTransition();
+                    }
+                }
+                return true;
+            });
+        } catch (AbortTransition notPending) {
+            return false;
+        }
+    }
+
+    private long countEvents() {
+        return connectionRunner.autocommit("counting events", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("rebuild/count-history"))) {
                 return MultiResults.of(statement).number();
             }
         });
-        String channel = storeContext.channelNames().released();
-        return connectionRunner.<Boolean, RuntimeException>transaction("rebuilding " + order.child(), connection -> {
-            update(connection, "jdbc/begin-open");
-            LockedChild child = lock(connection, order.child());
-            if (child == null || !canStart(order, child)) {
-                refuseIfDetached(order, child);
-                return false;
-            }
-            checkUpstream(connection, order.child());
-            checkNoBarrier(connection, order.child());
-            boolean beside = order.form() != Form.IN_PLACE;
-            if (!beside) {
-                update(connection, "rebuild/delete-failures", order.child());
-            }
-            BackfillTarget target =
-                    createTarget(connection, beside ? "rebuild/attach-generation" : "rebuild/renew-attachment", order);
-            if (beside) {
-                attachStatements.checkChildLimit(connection, order.child());
-            }
-            if (!beside) {
-                update(connection, "topology/raise-tokens", order.child());
-            }
-            anchorCursors(connection, child, target);
-            checkNoSealedRecords(connection, order.child(), target);
-            if (!beside && !order.effects()) {
-                linkPredecessor(connection, child, target.attachment());
-            }
-            store(connection, order, target, events, deletePreviousRebuild(connection, order.child()));
-            update(connection, "topology/notify-released", channel);
-            return true;
-        });
+    }
+
+    private boolean start(Connection connection, Order order, long events, String channel) throws SQLException {
+        update(connection, "jdbc/begin-open");
+        LockedChild child = lock(connection, order.child());
+        if (child == null || !canStart(order, child)) {
+            refuseIfDetached(order, child);
+            return false;
+        }
+        checkUpstream(connection, order.child());
+        checkNoBarrier(connection, order.child());
+        boolean beside = order.form() != Form.IN_PLACE;
+        if (!beside) {
+            update(connection, "rebuild/delete-failures", order.child());
+        }
+        BackfillTarget target =
+                createTarget(connection, beside ? "rebuild/attach-generation" : "rebuild/renew-attachment", order);
+        if (beside) {
+            attachStatements.checkChildLimit(connection, order.child());
+        }
+        if (!beside) {
+            update(connection, "topology/raise-tokens", order.child());
+        }
+        anchorCursors(connection, child, target);
+        checkNoSealedRecords(connection, order.child(), target);
+        if (!beside && !order.effects()) {
+            linkPredecessor(connection, child, target.attachment());
+        }
+        store(connection, order, target, events, deletePreviousRebuild(connection, order.child()));
+        update(connection, "topology/notify-released", channel);
+        return true;
     }
 
     private @Nullable LockedChild lock(Connection connection, String child) throws SQLException {

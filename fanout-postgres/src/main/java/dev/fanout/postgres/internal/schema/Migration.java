@@ -43,6 +43,7 @@ record Migration(String version, String script, int checksum) {
         "V12__emit.sql",
         "V13__erasure.sql",
         "V14__repartitioning.sql",
+        "V15__operator_requests.sql",
     };
 
     static List<Migration> all() {

@@ -1,13 +1,14 @@
 -- Reads, in one snapshot: all nodes, all leases ever taken, the head of every non-empty partition, all streams, all
 --   attached children, the incarnation, the partitions with requeue or discard requests, and the running rebuilds, so
 --   that a partition's owner knows at once whether to backfill it.
+-- Also reads the children with a pending rebuild request.
 -- Repartitioned streams add the sizes of their sealed partition sets, and the barriers of their attachments.
 -- The row kinds share columns regardless of their names: a node has its lease length in `target`, in milliseconds, and
 -- a lease has in `flag` whether another process ended its ownership. A change is a former name, with the current one in
 -- `epoch`, or a child whose kind has changed, with `flag` set.
 -- Parameters: none
--- Reads: node, lease, stream, attachment, rebuild, incarnation, erasure_counter (all small); log, one backward probe of the primary key
---   per partition; parked_entity by parked_entity_wish, which holds only open requests; queue_behind by
+-- Reads: node, lease, stream, attachment, rebuild, rebuild_request, incarnation, erasure_counter (all small); log, one backward probe of
+--   the primary key per partition; parked_entity by parked_entity_wish, which holds only open requests; queue_behind by
 --   queue_behind_asked, which holds only instances that are catching up · Locks: nothing
 -- MUST be one statement, so that a lease is never seen without its node, nor an attachment without the tokens raised
 -- with it. A lease with token 0 was never taken.
@@ -56,6 +57,10 @@ select 'rebuild', r.no, r.last_entity, r.child, array[r.form, r.state], r.genera
   from ${schema}.rebuild r
  where r.ended_at is null
    and (r.state = 'DROPPING' or exists (select from ${schema}.attachment a where a.no = r.attachment and a.detached_at is null))
+union all
+select 'requested', null, null, q.child, null, 0, null, null, false
+  from ${schema}.rebuild_request q
+ where not q.answered and q.expires_at > pg_catalog.clock_timestamp()
 union all
 select 'incarnation', i.no, (select c.transactions from ${schema}.erasure_counter c where c.singleton), null, null, 0, null, null,
        (i.system, i.timeline) <> (t.system, t.timeline) or ${schema}.is_reloaded()

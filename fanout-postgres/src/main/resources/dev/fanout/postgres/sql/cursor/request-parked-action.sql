@@ -1,5 +1,5 @@
--- Requests a requeue or a discard of one parked entity of a child, or of all. A later request replaces an earlier one.
--- Parameters: 1 tenant · 2 type · 3 id · 4 attachment · 5 whether it is for all · 6 the request
+-- Requests a requeue or a discard of one parked entity of a child, of a group, or of all. A later request replaces an earlier one.
+-- Parameters: 1 tenant · 2 type · 3 id · 4 attachment · 5 whether it is for all · 6 cause key, or null for any · 7 the request
 -- Reads: entity by its unique key, parked_event by one backward probe of the primary key per entity · Writes: parked_entity
 -- Locks: those rows, in the order of their entities as in park-entities.sql: no deadlock with an owner that parks several
 -- Returns how many entities it concerns.
@@ -7,6 +7,7 @@ with matching as materialized (
     select b.attachment, b.entity_no
       from (select (select t.no from ${schema}.entity t where t.tenant = ? and t.type = ? and t.id = ?) as no) one
       join ${schema}.parked_entity b on b.attachment = ? and (? or b.entity_no = one.no)
+     where coalesce(pg_catalog.to_hex(b.cause_key) = ?, true)
      order by b.entity_no
        for update of b
 ), requested as (

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.Children.ParkedPage;
+import dev.fanout.ParkedEntity;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Parked;
+import dev.fanout.spi.Parked.Position;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads pages of parked entities, and converts their positions to and from text. */
+final class ParkedPages {
+
+    /** Epoch seconds, nanoseconds and entity number. */
+    private static final Pattern POSITION = Pattern.compile("([0-9]{1,11})-([0-9]{1,9})-([0-9]{1,18})");
+
+    private ParkedPages() {}
+
+    static ParkedPage read(Parked parked, Attachment attachment, Optional<String> cause, String from, int limit) {
+        int size = Math.min(limit, Integer.MAX_VALUE - 1);
+        // The extra entity shows whether another page follows.
+        List<Map.Entry<Position, ParkedEntity>> found = parked.page(attachment, cause, parse(from), size + 1);
+        return new ParkedPage(
+                found.stream().limit(size).map(Map.Entry::getValue).toList(),
+                found.size() > size ? Optional.of(format(found.get(size - 1).getKey())) : Optional.empty());
+    }
+
+    private static String format(Position position) {
+        Instant parkedAt = position.parkedAt();
+        return parkedAt.getEpochSecond() + "-" + parkedAt.getNano() + "-" + position.entityNo();
+    }
+
+    private static Position parse(String from) {
+        if (from.isEmpty()) {
+            return Position.START;
+        }
+        Matcher parts = POSITION.matcher(from);
+        if (!parts.matches()) {
+            throw new IllegalArgumentException(
+                    "malformed position of parked entities; use next() of the previous page, or an empty string");
+        }
+        return new Position(
+                Instant.ofEpochSecond(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2))),
+                Long.parseLong(parts.group(3)));
+    }
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.rebuild;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.ChildSpec.Kind;
+import dev.fanout.Generations;
+import dev.fanout.Inspectable;
+import dev.fanout.Projection;
+import dev.fanout.Rebuild.Form;
+import dev.fanout.Rebuilds.Option;
+import dev.fanout.StartRefusedException;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.UnknownChildException;
+import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.internal.topology.DeclarationMapper;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.internal.topology.LazyGenerationProjection;
+import dev.fanout.internal.topology.ProjectionCapabilities;
+import dev.fanout.internal.topology.UpstreamChain;
+import dev.fanout.spi.History;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.ProjectionAdapter;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.Upstream;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Checks that this process's declaration of a child allows a rebuild, and prepares the order that starts it.
+ *
+ * @param <T> the store's transaction handle
+ */
+public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry) {
+
+    /**
+     * Returns the order for a rebuild. Changes nothing.
+     *
+     * @throws StartRefusedException if the child cannot be rebuilt with these options
+     */
+    public History.Order order(String child, Set<Option> how) {
+        ChildSpec<T> spec = childRegistry
+                .find(child)
+                .orElseThrow(() -> new UnknownChildException(
+                        child,
+                        childRegistry.all().stream().map(ChildSpec::name).toList(),
+                        "in this process, whose code it needs: declare it, or attach a ChildSpec"));
+        boolean effects = how.contains(Option.SIDE_EFFECTS);
+        Form form = how.contains(Option.DRILL) ? Form.DRILL : how.contains(Option.BESIDE) ? Form.BESIDE : Form.IN_PLACE;
+        check(spec, form);
+        // MUST NOT use the cached layout: another process may have reattached the child differently.
+        Layout layout = store.leases().survey().layout();
+        boolean empties =
+                form == Form.IN_PLACE && implementsReset(serving(spec, layout), spec.transactional() == null ? 0 : 1);
+        if (form == Form.IN_PLACE && !effects && !empties) {
+            throw refused(
+                    spec,
+                    "its projection does not implement reset(), which is usual if its effects can't be undone:"
+                            + " override reset(), also in what open(..) of Generations returns, or pass SIDE_EFFECTS to repeat"
+                            + " all effects");
+        }
+        UpstreamChain upstreamChain = UpstreamChain.requireComplete(spec, engineConfig, childRegistry, layout);
+        Instant pruned = layout.stream(upstreamChain.root())
+                .map(root -> store.history().pruned().get(root.no()))
+                .orElse(null);
+        if (pruned != null && !how.contains(Option.INCOMPLETE)) {
+            throw refused(
+                    spec,
+                    "events before " + pruned
+                            + " were pruned from its history; pass INCOMPLETE to rebuild without them");
+        }
+        boolean hadOthers = layout.attachment(child)
+                .filter(attached ->
+                        Upstream.roots(attached, store.attachments().all()).size() > 1)
+                .isPresent();
+        if (hadOthers && !how.contains(Option.INCOMPLETE)) {
+            throw refused(
+                    spec,
+                    "it also got events of another stream, through a child that is detached, and would get none of these; pass"
+                            + " INCOMPLETE to rebuild without them");
+        }
+        return new History.Order(child, form, empties, effects, DeclarationMapper.epoch(store.platform()));
+    }
+
+    private void check(ChildSpec<T> child, Form form) {
+        if (child.kind() == Kind.STREAM) {
+            List<String> below = childRegistry.all().stream()
+                    .filter(other -> Objects.equals(other.stream(), child.target()))
+                    .map(ChildSpec::name)
+                    .toList();
+            throw refused(
+                    child,
+                    "it publishes to stream '" + child.target()
+                            + "', whose events are in the history anyway: rebuild the children of that stream: "
+                            + below);
+        }
+        if (child.kind() == Kind.QUEUE) {
+            throw refused(
+                    child,
+                    "its instances must not process completed items again: register an instance that starts at the"
+                            + " beginning");
+        }
+        if (form == Form.BESIDE && ProjectionCapabilities.generations(child) == null) {
+            throw refused(
+                    child,
+                    "its projection has only one generation: let it implement Generations, or rebuild it in place");
+        }
+        if (form == Form.DRILL && !(ProjectionCapabilities.generations(child) instanceof Inspectable)) {
+            throw refused(child, "its generations can't be compared: let its projection implement Inspectable");
+        }
+    }
+
+    /** Returns the serving projection. After a rebuild beside, this differs from the declared one. */
+    private static Object serving(ChildSpec<?> child, Layout layout) {
+        Object declared = Objects.requireNonNull(LazyGenerationProjection.projectionOf(child));
+        int generation = layout.attachment(child.name())
+                .map(Layout.Attachment::generation)
+                .orElse(0);
+        Generations<?> generations = ProjectionCapabilities.generations(child);
+        if (generation == 0 || generations == null) {
+            return declared;
+        }
+        try {
+            return generations.open(generation);
+        } catch (Exception failure) {
+            throw new StartRefusedException(
+                    "child '" + child.name() + "' is not rebuilt: its generation " + generation + " can't be opened: "
+                            + failure,
+                    failure);
+        }
+    }
+
+    /** Checks in advance, because the default {@code reset} would throw only after the child has been stopped. */
+    private static boolean implementsReset(Object projection, int parameters) {
+        if (projection instanceof ProjectionAdapter adapter) {
+            return adapter.canReset();
+        }
+        return Arrays.stream(projection.getClass().getMethods())
+                .filter(method -> method.getName().equals("reset"))
+                .filter(method -> method.getParameterCount() == parameters)
+                .anyMatch(method ->
+                        !Set.of(Projection.class, TransactionalProjection.class).contains(method.getDeclaringClass()));
+    }
+
+    private static StartRefusedException refused(ChildSpec<?> child, String why) {
+        return new StartRefusedException("child '" + child.name() + "' is not rebuilt: " + why);
+    }
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.rebuild;
+
+import dev.fanout.Rebuilds.Option;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Causes;
+import dev.fanout.spi.History.Order;
+import dev.fanout.spi.RebuildRequests;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/** Implements {@link RebuildRequests} with the table {@code rebuild_request}. */
+public final class PostgresRebuildRequests implements RebuildRequests {
+
+    private final StoreContext storeContext;
+    private final PooledConnectionRunner connectionRunner;
+    private final Statements statements;
+    private final RebuildTransitions transitions;
+
+    public PostgresRebuildRequests(StoreContext storeContext) {
+        this.storeContext = storeContext;
+        this.connectionRunner = storeContext.connectionRunner();
+        this.statements = storeContext.statements();
+        this.transitions = new RebuildTransitions(storeContext);
+    }
+
+    @Override
+    public void submit(Request request, Duration timeout) {
+        String channel = storeContext.channelNames().released();
+        connectionRunner.<Boolean, RuntimeException>transaction("requesting a rebuild", connection -> {
+            configure(connection);
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.get("rebuild/submit-rebuild-request"))) {
+                Parameters.of(statement)
+                        .add(request.id().toString())
+                        .add(request.child())
+                        .add(request.options().stream().map(Option::name).toArray(String[]::new))
+                        .add(TimeUnit.MICROSECONDS.convert(timeout))
+                        .add(channel);
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public List<Request> pending() {
+        return connectionRunner.autocommit("reading rebuild requests", connection -> {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.get("rebuild/list-rebuild-requests"))) {
+                return MultiResults.of(statement).all(PostgresRebuildRequests::request);
+            }
+        });
+    }
+
+    private static Request request(ResultSet row) throws SQLException {
+        Set<Option> options = Arrays.stream((String[]) row.getArray(3).getArray())
+                .map(Option::valueOf)
+                .collect(Collectors.toSet());
+        return new Request(row.getObject(1, UUID.class), row.getString(2), options);
+    }
+
+    @Override
+    public boolean begin(UUID id, Order order) {
+        return transitions.beginRequested(id, order);
+    }
+
+    @Override
+    public void refuse(UUID id, String reason) {
+        connectionRunner.<Boolean, RuntimeException>transaction("closing a rebuild request", connection -> {
+            configure(connection);
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.get("rebuild/refuse-rebuild-request"))) {
+                Parameters.of(statement).addCause(Causes.storable(reason)).add(id.toString());
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public Optional<Answer> answer(UUID id) {
+        return connectionRunner.autocommit("reading the answer to a rebuild request", connection -> {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.get("rebuild/read-rebuild-answer"))) {
+                Parameters.of(statement).add(id.toString());
+                return MultiResults.of(statement).all(row -> new Answer(Optional.ofNullable(row.getString(1)))).stream()
+                        .findFirst();
+            }
+        });
+    }
+
+    private void configure(Connection connection) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements.get("jdbc/begin-open"))) {
+            statement.execute();
+        }
+    }
+}
