@@ -78,7 +78,9 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
                     "timeout " + timeout + " of a rebuild request; use more than zero and at most one day");
         }
         History history = known(child);
-        RebuildRequests.Request request = new RebuildRequests.Request(UUID.randomUUID(), child, how);
+        Platform platform = engine.store().platform();
+        RebuildRequests.Request request =
+                new RebuildRequests.Request(new UUID(platform.random(), platform.random()), child, how);
         engine.store().rebuildRequests().submit(request, timeout);
         engine.changed();
         Optional<String> refusal = awaitAnswer(request.id(), timeout)
