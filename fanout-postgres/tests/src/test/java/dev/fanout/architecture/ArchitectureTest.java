@@ -26,6 +26,7 @@ import dev.fanout.Codec;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.internal.json.Codecs;
+import dev.fanout.postgres.Doctor;
 import dev.fanout.postgres.PostgresStore;
 import java.time.Clock;
 import java.util.Arrays;
@@ -215,7 +216,8 @@ class ArchitectureTest {
             "rebuild",
             "erasure",
             "cluster",
-            "notify");
+            "notify",
+            "doctor");
 
     @ArchTest
     static final ArchRule packages_form_no_cycle =
@@ -223,7 +225,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule the_store_is_put_together_in_one_place = noClasses()
-            .that(resideInAPackage("dev.fanout.postgres").and(not(belongToAnyOf(PostgresStore.class))))
+            .that(resideInAPackage("dev.fanout.postgres").and(not(belongToAnyOf(PostgresStore.class, Doctor.class))))
             .should()
             .dependOnClassesThat()
             .resideInAPackage("dev.fanout.postgres.internal..");
@@ -233,7 +235,9 @@ class ArchitectureTest {
             .that()
             .resideInAPackage("dev.fanout.postgres.internal..")
             .should()
-            .dependOnClassesThat(belongToAnyOf(PostgresStore.class));
+            // The checks may use Doctor's nested value types.
+            .dependOnClassesThat(
+                    belongToAnyOf(PostgresStore.class).or(JavaClass.Predicates.equivalentTo(Doctor.class)));
 
     @ArchTest
     static final ArchRule the_packages_of_the_testkit_do_not_know_its_front = noClasses()
@@ -262,7 +266,7 @@ class ArchitectureTest {
     private static final class Packages implements SliceAssignment {
 
         private static final DescribedPredicate<JavaClass> FRONT =
-                belongToAnyOf(Fanout.class, FanoutBuilder.class, PostgresStore.class);
+                belongToAnyOf(Fanout.class, FanoutBuilder.class, PostgresStore.class, Doctor.class);
 
         @Override
         public SliceIdentifier getIdentifierOf(JavaClass one) {

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
+import dev.fanout.InstanceSpec;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.postgres.Doctor;
 import dev.fanout.postgres.Doctor.Check;
@@ -112,6 +113,32 @@ class DoctorTest {
                 running.set(false);
                 load.join();
             }
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void every_kind_of_child_is_healthy_after_a_large_drain() throws Exception {
+        int events = 12_000;
+        try (Fanout<Connection> fanout = Engines.on(database.dataSource(), 2).stream(
+                        "audit", stream -> stream.partitions(2))
+                .child("to-audit", child -> child.of(Engines.STREAM).stream("audit"))
+                .child("work", child -> child.of(Engines.STREAM).queue())
+                .child(Engines.CHILD, child -> child.of("audit").projection(new Diary()))
+                .build()) {
+            fanout.inTransaction(tx -> {
+                for (int i = 0; i < events; i++) {
+                    Engines.append(fanout, tx, "asset-" + i);
+                }
+                return events;
+            });
+            fanout.start();
+            fanout.queue("work").register(List.of(InstanceSpec.of("all")));
+            await().atMost(Engines.PATIENCE).until(() -> fanout.status().isDrained());
+            await().atMost(Engines.PATIENCE)
+                    .until(() ->
+                            database.number("select pg_stat_get_dead_tuples('fanout.outbox'::regclass)") >= events);
+            assertThat(doctor.bloatBytes(0).examine()).isEmpty();
         }
     }
 
