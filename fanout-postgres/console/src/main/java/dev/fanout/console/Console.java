@@ -16,8 +16,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Console {
 
-    @SuppressWarnings("UnusedVariable")
-    private Console(Builder builder) {}
+    private final Fanout<?> fanout;
+    private final boolean writable;
+    private final boolean showPayloads;
+    private final Router router = new Router();
+
+    private Console(Builder builder) {
+        fanout = builder.fanout;
+        writable = builder.writable;
+        showPayloads = builder.showPayloads;
+    }
 
     /**
      * Starts building a console that is read-only and hides payloads.
@@ -36,11 +44,11 @@ public final class Console {
      * @return the response; for {@code HEAD}, the server must omit the body
      */
     public Response handle(Request request) {
-        return new Response(404, Map.of(), new byte[0]);
+        Objects.requireNonNull(request, "request");
+        return router.route(new Exchange(fanout, writable, showPayloads, request, new Csrf(request)));
     }
 
     /** Configures a {@link Console}. */
-    @SuppressWarnings("UnusedVariable")
     public static final class Builder {
 
         private final Fanout<?> fanout;

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.console;
+
+import dev.fanout.Children;
+import dev.fanout.EntityRef;
+import dev.fanout.Queue;
+import dev.fanout.Rebuilds;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Turns the parameters of a POST into an {@link Action}. Changes nothing itself. */
+final class Actions {
+
+    private static final Duration REBUILD_TIMEOUT = Duration.ofSeconds(10);
+
+    private final String name;
+    private final Exchange exchange;
+    private final Snapshot snapshot;
+    private final Children<?> children;
+
+    private Actions(String name, Exchange exchange, Snapshot snapshot) {
+        this.name = name;
+        this.exchange = exchange;
+        this.snapshot = snapshot;
+        children = exchange.fanout().children();
+    }
+
+    static Action parse(String name, Exchange exchange, Snapshot snapshot) {
+        return new Actions(name, exchange, snapshot).parse();
+    }
+
+    private Action parse() {
+        return switch (name) {
+            case "requeue" -> onParked(false);
+            case "discard" -> onParked(true);
+            case "pause" -> onChild("", null, Result.PAUSED, () -> count(children.pause(child())));
+            case "resume" -> onChild("", null, Result.RESUMED, () -> count(children.resume(child())));
+            case "rebuild" -> rebuild();
+            case "cancel-rebuild" -> cancelRebuild();
+            case "requeue-dead" -> onInstance(true);
+            case "requeue-parked" -> onInstance(false);
+            default -> throw Refusal.notFound("The console has no such action.");
+        };
+    }
+
+    private String child() {
+        return snapshot.child(exchange.required("child")).name();
+    }
+
+    /** The scope is explicit, so that a lost parameter cannot widen a discard to all entities. */
+    private Action onParked(boolean discard) {
+        String child = child();
+        String target;
+        String affected;
+        String example = "";
+        Supplier<Long> change;
+        switch (exchange.required("scope")) {
+            case "entity" -> {
+                EntityRef entity = exchange.entity();
+                target = " tenant=" + Action.quoted(entity.tenant()) + " type=" + Action.quoted(entity.type()) + " id="
+                        + Action.quoted(entity.id());
+                affected = "the entity " + entity;
+                change = () -> count(discard ? children.discard(child, entity) : children.requeue(child, entity));
+            }
+            case "cause" -> {
+                String cause = exchange.required("cause");
+                target = " cause=" + Action.quoted(cause);
+                affected = "every entity in this group";
+                Optional<Children.ParkedCause> group =
+                        discard && !exchange.confirmed() ? group(child, cause) : Optional.empty();
+                if (group.isPresent()) {
+                    affected = "the " + Formats.entities(group.get().entities()) + " with a cause like the one below";
+                    example = group.get().example();
+                }
+                change = () -> discard ? children.discardByCause(child, cause) : children.requeueByCause(child, cause);
+            }
+            case "all" -> {
+                target = " scope=all";
+                affected = "all parked entities (now "
+                        + Formats.count(snapshot.child(child).parked(), "event", "events") + ")";
+                change = () -> discard ? children.discard(child) : children.requeue(child);
+            }
+            default -> throw Refusal.invalid("The parameter \"scope\" must be entity, cause or all.");
+        }
+        if (!discard) {
+            return onChild(target, null, Result.REQUEUED, change);
+        }
+        String warning = "This discards the parked events of " + affected + ". " + child
+                + " will not receive them unless you rebuild it. Later events are delivered normally.";
+        Page confirmation = confirmation("Discard parked events of " + child + "?", warning, "Discard");
+        confirmation.model().with("example", example);
+        return onChild(target, confirmation, Result.DISCARDED, change);
+    }
+
+    private Optional<Children.ParkedCause> group(String child, String key) {
+        return children.parkedCauses(child, ChildPage.MAX_CAUSES).stream()
+                .filter(group -> group.key().equals(key))
+                .findFirst();
+    }
+
+    private Action rebuild() {
+        String child = child();
+        List<Rebuilds.Option> options = new ArrayList<>();
+        switch (exchange.optional("form")) {
+            case "", "in-place" -> {}
+            case "blue-green" -> options.add(Rebuilds.Option.BESIDE);
+            case "drill" -> options.add(Rebuilds.Option.DRILL);
+            default -> throw Refusal.invalid("The parameter \"form\" must be in-place, blue-green or drill.");
+        }
+        if (exchange.optional("side-effects").equals("yes")) {
+            options.add(Rebuilds.Option.SIDE_EFFECTS);
+        }
+        if (exchange.optional("incomplete").equals("yes")) {
+            options.add(Rebuilds.Option.INCOMPLETE);
+        }
+        Page confirmation = confirmation(
+                "Rebuild " + child + "?",
+                "A node that runs this child delivers the whole history to it again.",
+                "Rebuild");
+        return onChild(" options=" + options, confirmation, Result.REBUILDING, () -> {
+            exchange.fanout().rebuilds().request(child, REBUILD_TIMEOUT, options.toArray(Rebuilds.Option[]::new));
+            return 1L;
+        });
+    }
+
+    private Action cancelRebuild() {
+        String child = child();
+        Page confirmation = confirmation(
+                "Cancel the rebuild of " + child + "?",
+                "Cancelling a rebuild in place leaves the store incomplete until the next rebuild. Cancelling a"
+                        + " blue/green rebuild or a drill leaves the child unchanged.",
+                "Cancel the rebuild");
+        return onChild(
+                "",
+                confirmation,
+                Result.CANCELLED,
+                () -> count(exchange.fanout().rebuilds().cancel(child)));
+    }
+
+    private Action onChild(String target, @Nullable Page confirmation, Result result, Supplier<Long> change) {
+        String child = child();
+        return new Action(
+                name, "child=" + Action.quoted(child) + target, confirmation, exchange.childUrl(child), result, change);
+    }
+
+    private Action onInstance(boolean dead) {
+        String child = child();
+        String tenant = exchange.tenant();
+        String instance = exchange.required("instance");
+        Queue queue = exchange.fanout().queue(child);
+        return new Action(
+                name,
+                "child=" + Action.quoted(child) + " tenant=" + Action.quoted(tenant) + " instance="
+                        + Action.quoted(instance),
+                null,
+                exchange.url("/queue", "name", child, "tenant", tenant, "instance", instance),
+                dead ? Result.ITEMS_REQUEUED : Result.REQUEUED,
+                () -> dead
+                        ? queue.requeue(tenant, instance)
+                        : queue.parked(tenant, instance).requeue());
+    }
+
+    private Page confirmation(String question, String warning, String label) {
+        String[] target = Arrays.stream(new String[] {"child", "scope", "cause", "tenant", "type", "id"})
+                .flatMap(parameter -> List.of(parameter, exchange.optional(parameter)).stream())
+                .toArray(String[]::new);
+        Model model = new Model()
+                .with("warning", warning)
+                .with("label", label)
+                .with("example", "")
+                .with("rebuild", name.equals("rebuild"))
+                .with("url", exchange.url("/actions/" + name, target))
+                .with("back", exchange.childUrl(child()));
+        return new Page("confirm", question, 0, model);
+    }
+
+    private static long count(boolean changed) {
+        return changed ? 1 : 0;
+    }
+}

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.console;
+
+import dev.fanout.Children;
+import dev.fanout.EntityRef;
+import dev.fanout.Inspector;
+import dev.fanout.ParkedEntity;
+import dev.fanout.Rebuild;
+import dev.fanout.Status;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** One child: its problems, parked entities, rebuild and partitions. */
+final class ChildPage {
+
+    private static final int PAGE_SIZE = 25;
+    static final int MAX_CAUSES = 20;
+
+    private final Exchange exchange;
+    private final ChildSummary child;
+    private final String name;
+
+    private ChildPage(Exchange exchange, ChildSummary child) {
+        this.exchange = exchange;
+        this.child = child;
+        name = child.name();
+    }
+
+    static Page show(Exchange exchange, Snapshot snapshot) {
+        return new ChildPage(exchange, snapshot.child(exchange.required("name"))).page();
+    }
+
+    private Page page() {
+        List<Problems.Problem> problems = new Problems(exchange).of(child);
+        boolean attached = !child.is(Children.State.DETACHED);
+        Children.Child stored = child.child().stored();
+        Model model = new Model()
+                .with("name", name)
+                .with("kind", child.kind())
+                .with("stream", stored.stream())
+                .with("target", child.child().target())
+                .with("delay", stored.delay().isZero() ? "" : stored.delay())
+                .with("badge", Problems.health(child, problems).model())
+                .with("attached", attached)
+                .with(
+                        "queueUrl",
+                        child.child().kind() == Inspector.Kind.QUEUE ? exchange.url("/queues", "name", name) : "")
+                .with("toggle", attached && !child.isNewGeneration() ? toggle() : null)
+                // The sections on parked entities and the rebuild show the problems that link to them.
+                .withList(
+                        "problems",
+                        problems.stream()
+                                .filter(problem -> !Set.of("Parked", "Rebuilding")
+                                        .contains(problem.badge().label()))
+                                .map(problem -> problem.model().with("fix", ""))
+                                .toList())
+                .with("lag", child.lag())
+                .with("rawLag", Long.toString(child.lag()))
+                .with("age", child.age())
+                .with("applied", child.sum(Status.Child::applied))
+                .with("rawApplied", Long.toString(child.sum(Status.Child::applied)))
+                .with("parked", child.parked())
+                .with("discarded", child.sum(Status.Child::discarded))
+                .with("owners", child.owners())
+                .with("ownerCount", Set.copyOf(child.child().owners().values()).size())
+                .with(
+                        "failure",
+                        child.lastFailure()
+                                .map(failure -> new Model()
+                                        .with("cause", failure.cause())
+                                        .with("at", Formats.time(failure.at()))))
+                .withList(
+                        "partitions",
+                        child.partitions().stream().map(this::partition).toList());
+        if (attached) {
+            addParked(model);
+            addRebuild(model);
+        }
+        return new Page("child", name, 2, model);
+    }
+
+    private @Nullable Model toggle() {
+        return child.is(Children.State.PAUSED)
+                ? exchange.button("Resume", "resume", "child", name)
+                : exchange.button("Pause", "pause", "child", name);
+    }
+
+    private Model partition(Status.Child partition) {
+        return new Model()
+                .with("number", partition.partition())
+                .with(
+                        "badge",
+                        (child.is(Children.State.PAUSED)
+                                        ? Badge.warn("Paused")
+                                        : child.runnable()
+                                                ? Badge.of(partition.lag().state())
+                                                : Badge.bad("No node"))
+                                .model())
+                .with("lag", partition.lag().events())
+                .with(
+                        "age",
+                        partition.lag().events() == 0 ? "–" : partition.lag().age())
+                .with("position", partition.position())
+                .with("applied", partition.applied())
+                .with("passed", partition.filtered() + partition.skipped() + partition.gated())
+                .with("parked", partition.parked())
+                .with("lost", partition.lost())
+                .with("owner", child.child().owners().get(partition.partition()));
+    }
+
+    private void addParked(Model model) {
+        Children<?> children = exchange.fanout().children();
+        String cause = exchange.optional("cause");
+        String from = exchange.optional("from");
+        Children.ParkedPage page = children.parkedPage(name, cause.isEmpty() ? null : cause, from, PAGE_SIZE);
+        List<Children.ParkedCause> causes = children.parkedCauses(name, MAX_CAUSES + 1);
+        model.withList(
+                        "causes",
+                        causes.stream().limit(MAX_CAUSES).map(this::cause).toList())
+                .with("moreCauses", causes.size() > MAX_CAUSES ? MAX_CAUSES : 0)
+                .withList(
+                        "entities",
+                        page.entities().stream()
+                                .map(parked -> parkedRow(exchange, name, parked))
+                                .toList())
+                .with("filtered", !cause.isEmpty())
+                .with("allUrl", pageUrl("", ""))
+                .with("firstUrl", from.isEmpty() ? "" : pageUrl(cause, ""))
+                .with("nextUrl", page.next().map(next -> pageUrl(cause, next)))
+                .with("paged", !from.isEmpty() || page.next().isPresent())
+                .with(
+                        "requeueAll",
+                        withId("requeue-all", exchange.button("Requeue all", "requeue", "child", name, "scope", "all")))
+                .with(
+                        "discardAll",
+                        withId(
+                                "discard-all",
+                                exchange.button("Discard all…", "discard", "child", name, "scope", "all")));
+    }
+
+    private static @Nullable Model withId(String id, @Nullable Model button) {
+        return button == null ? null : button.with("buttonId", id);
+    }
+
+    private String pageUrl(String cause, String from) {
+        return exchange.url("/child", "name", name, "cause", cause, "from", from) + "#parked";
+    }
+
+    private Model cause(Children.ParkedCause cause) {
+        String[] target = {"child", name, "scope", "cause", "cause", cause.key()};
+        return new Model()
+                .with("key", cause.key())
+                .with("cause", cause.example())
+                .with("count", cause.entities())
+                .with("at", Formats.time(cause.oldest()))
+                .with("chosen", cause.key().equals(exchange.optional("cause")))
+                .with("url", pageUrl(cause.key(), ""))
+                .with("requeue", exchange.button("Requeue", "requeue", target))
+                .with("discard", exchange.button("Discard…", "discard", target));
+    }
+
+    /** Returns the values that describe a parked entity, with its buttons. */
+    static Model parkedRow(Exchange exchange, String child, ParkedEntity parked) {
+        EntityRef entity = parked.entity();
+        String[] target = {
+            "child", child, "scope", "entity", "tenant", entity.tenant(), "type", entity.type(), "id", entity.id()
+        };
+        return new Model()
+                .with("key", entity.toString())
+                .with("id", entity.id())
+                .with("entity", exchange.entityLink(entity))
+                .with("version", parked.version())
+                .with("waiting", parked.waiting())
+                .with("attempts", parked.attempts())
+                .with("cause", parked.cause())
+                .with("at", Formats.time(parked.parkedAt()))
+                .with("requeue", exchange.button("Requeue", "requeue", target))
+                .with("discard", exchange.button("Discard…", "discard", target));
+    }
+
+    private void addRebuild(Model model) {
+        String declared = ChildSummary.declaredName(name);
+        Optional<Rebuild> latest = exchange.fanout().rebuilds().latest(declared);
+        boolean running = latest.isPresent() && !latest.get().state().isOver();
+        model.with("rebuild", latest.map(ChildPage::rebuild))
+                .with(
+                        "rebuildButton",
+                        running
+                                ? exchange.button("Cancel rebuild…", "cancel-rebuild", "child", declared)
+                                : exchange.button("Rebuild…", "rebuild", "child", declared));
+    }
+
+    private static Model rebuild(Rebuild rebuild) {
+        Badge badge = switch (rebuild.state()) {
+            case DONE -> Badge.ok("Done");
+            case CANCELLED -> Badge.idle("Cancelled");
+            default -> Badge.info(Formats.label(rebuild.state()));
+        };
+        long total = rebuild.progress().total();
+        boolean over = rebuild.state().isOver();
+        return new Model()
+                .with("badge", badge.model())
+                .with("form", rebuild.form() == Rebuild.Form.BESIDE ? "Blue/green" : Formats.label(rebuild.form()))
+                .with(
+                        "percent",
+                        rebuild.state() == Rebuild.State.DONE ? 100 : 100 * rebuild.examined() / Math.max(1, total))
+                .with("examined", rebuild.examined())
+                .with("total", total)
+                .with("applied", rebuild.applied())
+                .with("remaining", rebuild.progress().remaining().filter(time -> !over && !time.isZero()))
+                .with("ended", rebuild.ended().map(Formats::time))
+                .with("cause", rebuild.cause());
+    }
+}

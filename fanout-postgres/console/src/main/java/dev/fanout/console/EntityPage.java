@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.console;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.HistoryPage;
+import dev.fanout.Inspector;
+import dev.fanout.ParkedEntity;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** The entity lookup: an entity's events, newest first, and how far each child has applied them. */
+final class EntityPage {
+
+    private static final int PAGE_SIZE = 25;
+
+    private EntityPage() {}
+
+    static Page show(Exchange exchange, Snapshot snapshot) {
+        Set<String> types = new TreeSet<>();
+        snapshot.topology().streams().forEach(stream -> types.addAll(stream.entityTypes()));
+        boolean searched =
+                !exchange.optional("type").isEmpty() || !exchange.optional("id").isEmpty();
+        Model model = new Model()
+                .with("tenant", exchange.tenant())
+                .with("type", exchange.optional("type"))
+                .with("id", exchange.optional("id"))
+                .with("types", List.copyOf(types))
+                .with("searched", searched)
+                .with("found", false);
+        if (!searched) {
+            return new Page("entity", "Entities", 0, model);
+        }
+        EntityRef entity = exchange.entity();
+        long before = exchange.number("before", Long.MAX_VALUE);
+        HistoryPage bounds = exchange.fanout().history(entity, 0, 1);
+        if (bounds.latestVersion() > 0) {
+            List<Inspector.Delivery> deliveries = exchange.fanout().inspect().deliveries(entity);
+            long last = Math.min(before - 1, bounds.latestVersion());
+            long after = Math.max(0, last - PAGE_SIZE);
+            List<Model> events = exchange.fanout().history(entity, after, PAGE_SIZE).events().stream()
+                    .filter(event -> event.version() <= last)
+                    .sorted(Comparator.comparingLong(Event::version).reversed())
+                    .map(event -> event(exchange, event, deliveries))
+                    .toList();
+            model.with("found", true)
+                    .with("latest", bounds.latestVersion())
+                    .with("prunedBefore", bounds.isPruned() ? bounds.oldestVersion() : 0)
+                    .with("payloadsHidden", !exchange.showPayloads())
+                    .withList("events", events)
+                    .withList(
+                            "deliveries",
+                            deliveries.stream()
+                                    .map(delivery -> delivery(exchange, entity, delivery))
+                                    .toList())
+                    .with("newestUrl", last < bounds.latestVersion() ? url(exchange, entity, "") : "")
+                    .with(
+                            "olderUrl",
+                            after >= bounds.oldestVersion() ? url(exchange, entity, Long.toString(after + 1)) : "")
+                    .with("paged", last < bounds.latestVersion() || after >= bounds.oldestVersion());
+        }
+        return new Page("entity", entity.type() + " " + entity.id(), 2, model);
+    }
+
+    private static String url(Exchange exchange, EntityRef entity, String before) {
+        return exchange.url(
+                "/entity", "tenant", entity.tenant(), "type", entity.type(), "id", entity.id(), "before", before);
+    }
+
+    private static Model event(Exchange exchange, Event event, List<Inspector.Delivery> deliveries) {
+        List<String> missing = deliveries.stream()
+                .filter(delivery -> delivery.appliedVersion() < event.version())
+                .map(Inspector.Delivery::child)
+                .toList();
+        return new Model()
+                .with("version", event.version())
+                .with("eventType", event.type())
+                .with("eventId", event.id().toString())
+                .with("tombstone", event.deleted())
+                .with("at", Formats.time(event.occurredAt()))
+                .with("missing", String.join(", ", missing))
+                .with("payload", exchange.payload(event));
+    }
+
+    private static Model delivery(Exchange exchange, EntityRef entity, Inspector.Delivery delivery) {
+        String label = Formats.label(delivery.state());
+        Badge badge = switch (delivery.state()) {
+            case APPLIED -> Badge.ok(label);
+            case PENDING, REBUILDING -> Badge.info(label);
+            case PARKED, PAUSED -> Badge.warn(label);
+            case EXCLUDED -> Badge.idle(label);
+        };
+        Optional<ParkedEntity> parked = delivery.state() == Inspector.Delivery.State.PARKED
+                ? exchange.fanout().children().parked(delivery.child(), entity)
+                : Optional.empty();
+        return new Model()
+                .with("child", delivery.child())
+                .with("url", exchange.childUrl(delivery.child()))
+                .with("badge", badge.model())
+                .with("excluded", delivery.state() == Inspector.Delivery.State.EXCLUDED)
+                .with("appliedVersion", delivery.appliedVersion())
+                .with("parked", parked.map(found -> ChildPage.parkedRow(exchange, delivery.child(), found)));
+    }
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import java.net.URLEncoder;
+import java.util.List;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** One request with the console's configuration: reads its parameters, and builds its links and buttons. */
+record Exchange(Fanout<?> fanout, boolean writable, boolean showPayloads, Console.Request request, Csrf csrf) {
+
+    private static final int MAX_PAYLOAD_CHARS = 10_000;
+
+    /** Returns a parameter, or an empty string if it is absent. */
+    String optional(String name) {
+        return request.parameters().getOrDefault(name, "");
+    }
+
+    String required(String name) {
+        String value = optional(name);
+        if (value.isEmpty()) {
+            throw Refusal.invalid("The parameter \"" + name + "\" is missing.");
+        }
+        return value;
+    }
+
+    long number(String name, long absent) {
+        String value = optional(name);
+        if (!value.matches("[0-9]{0,18}")) {
+            throw Refusal.invalid("The parameter \"" + name + "\" must be a whole number, zero or more.");
+        }
+        return value.isEmpty() ? absent : Long.parseLong(value);
+    }
+
+    boolean confirmed() {
+        return optional("confirmed").equals("yes");
+    }
+
+    String tenant() {
+        return optional("tenant").isEmpty() ? EntityRef.DEFAULT_TENANT : EntityRef.checkTenant(optional("tenant"));
+    }
+
+    EntityRef entity() {
+        return new EntityRef(tenant(), required("type"), required("id"));
+    }
+
+    /** Returns a URL below the base path. The query alternates names and values; empty values are omitted. */
+    String url(String path, String... query) {
+        StringJoiner url = new StringJoiner("&", "?", "").setEmptyValue("");
+        for (int i = 0; i < query.length; i += 2) {
+            if (!query[i + 1].isEmpty()) {
+                url.add(query[i] + "=" + URLEncoder.encode(query[i + 1], UTF_8));
+            }
+        }
+        return request.basePath() + path + url;
+    }
+
+    String childUrl(String child) {
+        return url("/child", "name", child);
+    }
+
+    /**
+     * Returns the values of the template {@code button}, or null in a read-only console. The target goes into the URL
+     * because browsers change line breaks in form fields, and an entity id may contain them.
+     */
+    @Nullable
+    Model button(String label, String action, String... target) {
+        return writable
+                ? new Model()
+                        .with("label", label)
+                        .with("action", action)
+                        .with("buttonId", "")
+                        .with("url", url("/actions/" + action, target))
+                : null;
+    }
+
+    /** Returns the values of the template {@code entity-link}. */
+    Model entityLink(EntityRef entity) {
+        return new Model()
+                .with("id", entity.id())
+                .with("type", entity.type())
+                .with("tenant", entity.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : entity.tenant())
+                .with("url", url("/entity", "tenant", entity.tenant(), "type", entity.type(), "id", entity.id()));
+    }
+
+    /** Returns the values of the template {@code payload}, or null if payloads are hidden. No other code reads them. */
+    @Nullable
+    Model payload(Event event) {
+        if (!showPayloads) {
+            return null;
+        }
+        String json = event.payload().json();
+        String headers = new TreeMap<>(event.headers())
+                .entrySet().stream()
+                        .map(header -> header.getKey() + ": " + header.getValue())
+                        .collect(Collectors.joining("\n"));
+        return new Model()
+                .with("preview", Formats.shortened(json, 40))
+                .with("json", Formats.shortened(json, MAX_PAYLOAD_CHARS))
+                .with("headers", Formats.shortened(headers, MAX_PAYLOAD_CHARS));
+    }
+
+    /** Returns the hidden fields that every form carries. */
+    List<Model> tokenFields() {
+        Model own = new Model().with("field", Csrf.FIELD).with("token", csrf.token());
+        Console.HostCsrf host = request.hostCsrf();
+        return host == null
+                ? List.of(own)
+                : List.of(own, new Model().with("field", host.parameterName()).with("token", host.token()));
+    }
+}

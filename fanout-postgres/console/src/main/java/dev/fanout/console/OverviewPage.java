@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.console;
+
+import dev.fanout.Inspector;
+import dev.fanout.Status;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** The start page: problems, totals, plots, and the tree of streams and children. */
+final class OverviewPage {
+
+    private static final int PROBLEMS_SHOWN = 6;
+
+    /** The stylesheet's deepest indentation. */
+    private static final int MAX_DEPTH = 6;
+
+    private final Exchange exchange;
+    private final Snapshot snapshot;
+    private final Map<String, Badge> health = new HashMap<>();
+    private final Map<String, Inspector.Stream> unlisted = new LinkedHashMap<>();
+    private final List<Model> rows = new ArrayList<>();
+
+    private OverviewPage(Exchange exchange, Snapshot snapshot) {
+        this.exchange = exchange;
+        this.snapshot = snapshot;
+    }
+
+    static Page show(Exchange exchange, Snapshot snapshot) {
+        return new OverviewPage(exchange, snapshot).page();
+    }
+
+    private Page page() {
+        List<Model> problems = findProblems();
+        int shown = Math.min(problems.size(), PROBLEMS_SHOWN);
+        buildTree();
+        List<ChildSummary> children = snapshot.children();
+        long lag = snapshot.status().waiting()
+                + children.stream().mapToLong(ChildSummary::lag).sum();
+        Model model = new Model()
+                .withList("problems", problems.subList(0, shown))
+                .withList("moreProblems", problems.subList(shown, problems.size()))
+                .with("moreCount", problems.size() - shown)
+                .with("lag", lag)
+                .with("rawLag", Long.toString(lag))
+                .with("unpublished", snapshot.status().waiting())
+                .with(
+                        "parked",
+                        children.stream().mapToLong(ChildSummary::parked).sum())
+                .with(
+                        "parkedIn",
+                        Formats.count(
+                                children.stream()
+                                        .filter(child -> child.parked() > 0)
+                                        .count(),
+                                "child",
+                                "children"))
+                .with("nodes", snapshot.topology().nodes().size())
+                .with(
+                        "nodeNames",
+                        snapshot.topology().nodes().stream()
+                                .map(Inspector.Node::name)
+                                .sorted()
+                                .collect(Collectors.joining(", ")))
+                .with(
+                        "size",
+                        Formats.count(snapshot.topology().streams().size(), "stream", "streams") + ", "
+                                + Formats.count(children.size(), "child", "children"))
+                .withList("rows", rows);
+        return new Page("overview", problems.isEmpty() ? "Overview" : "(" + problems.size() + ") Overview", 2, model);
+    }
+
+    private List<Model> findProblems() {
+        Problems finder = new Problems(exchange);
+        List<Problems.Problem> problems = new ArrayList<>(Problems.ofRelay(snapshot));
+        for (ChildSummary child : snapshot.children()) {
+            List<Problems.Problem> found = finder.of(child);
+            health.put(child.name(), Problems.health(child, found));
+            problems.addAll(found);
+        }
+        return problems.stream()
+                .distinct()
+                .sorted(Problems.MOST_URGENT_FIRST)
+                .map(Problems.Problem::model)
+                .toList();
+    }
+
+    /** Lists each stream once: at the top level, or below the first child that publishes to it. */
+    private void buildTree() {
+        snapshot.topology().streams().forEach(stream -> unlisted.put(stream.name(), stream));
+        Set<String> targets = new HashSet<>();
+        snapshot.children().forEach(child -> child.child().target().ifPresent(targets::add));
+        List.copyOf(unlisted.keySet()).stream()
+                .sorted(Comparator.comparing(targets::contains))
+                .forEach(stream -> addStream(stream, 0));
+    }
+
+    private void addStream(String name, int depth) {
+        Inspector.Stream stream = unlisted.remove(name);
+        if (stream == null) {
+            return;
+        }
+        List<ChildSummary> readers = snapshot.children().stream()
+                .filter(child -> child.child().stored().stream().equals(name))
+                .toList();
+        rows.add(new Model()
+                .with("isStream", true)
+                .with("name", name)
+                .with("depth", Math.min(depth, MAX_DEPTH))
+                .with("partitions", Formats.count(stream.partitions(), "partition", "partitions"))
+                .with("retention", stream.retention())
+                .with("lane", depth == 0 ? "lane " + stream.lane() : "")
+                .with("types", String.join(", ", new TreeSet<>(stream.entityTypes()))));
+        for (ChildSummary child : readers) {
+            rows.add(new Model()
+                    .with("isStream", false)
+                    .with("name", child.name())
+                    .with("depth", Math.min(depth + 1, MAX_DEPTH))
+                    .with("url", exchange.childUrl(child.name()))
+                    .with("kind", child.kind())
+                    .with(
+                            "badge",
+                            Objects.requireNonNull(health.get(child.name())).model())
+                    .with("lag", child.lag())
+                    .with("age", child.lag() == 0 ? "–" : child.age())
+                    .with("applied", Long.toString(child.sum(Status.Child::applied)))
+                    .with("parked", child.parked())
+                    .with("owners", child.owners()));
+            child.child().target().ifPresent(target -> addStream(target, depth + 2));
+        }
+    }
+}

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.console;
+
+import dev.fanout.Children;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Inspector;
+import dev.fanout.ParkedEntity;
+import dev.fanout.Queue;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The depths of queues, and the dead items and parked entities of one instance. */
+final class QueuePages {
+
+    /** Counting items scans them, so these pages refresh less often than the others. */
+    private static final int REFRESH_SECONDS = 10;
+
+    private static final int TENANTS_PER_PAGE = 20;
+    private static final int INSTANCES_READ = 10_000;
+    private static final int ROWS = 100;
+
+    record Row(Queue.Depth depth, Queue.State state) {}
+
+    private static final Comparator<Row> WORST_FIRST = Comparator.comparingLong(
+                    (Row row) -> row.depth().dead())
+            .thenComparing(Row::state)
+            .thenComparingLong(row -> row.depth().items())
+            .reversed();
+
+    private QueuePages() {}
+
+    static Page list(Exchange exchange, Snapshot snapshot) {
+        List<ChildSummary> queues = exchange.optional("name").isEmpty()
+                ? snapshot.children().stream().filter(QueuePages::isQueue).toList()
+                : List.of(queue(exchange, snapshot));
+        Model model = new Model()
+                .withList(
+                        "queues",
+                        queues.stream()
+                                .map(queue -> depths(exchange, queue.name()))
+                                .toList());
+        return new Page("queues", "Queues", REFRESH_SECONDS, model);
+    }
+
+    private static boolean isQueue(ChildSummary child) {
+        return child.child().kind() == Inspector.Kind.QUEUE && !child.is(Children.State.DETACHED);
+    }
+
+    private static ChildSummary queue(Exchange exchange, Snapshot snapshot) {
+        ChildSummary child = snapshot.child(exchange.required("name"));
+        if (!isQueue(child)) {
+            throw Refusal.notFound(child.name() + " is not an attached queue.");
+        }
+        return child;
+    }
+
+    private static Model depths(Exchange exchange, String name) {
+        Queue queue = exchange.fanout().queue(name);
+        String after = exchange.optional("after");
+        List<String> tenants = queue.tenants(after.isEmpty() ? "" : EntityRef.checkTenant(after), TENANTS_PER_PAGE + 1);
+        List<Row> rows = new ArrayList<>();
+        boolean incomplete = false;
+        for (String tenant : tenants.subList(0, Math.min(tenants.size(), TENANTS_PER_PAGE))) {
+            Map<String, Queue.State> states = new HashMap<>();
+            queue.instances(tenant, INSTANCES_READ)
+                    .forEach(instance -> states.put(instance.spec().id(), instance.state()));
+            incomplete |= states.size() == INSTANCES_READ;
+            for (Queue.Depth depth : queue.depths(tenant, INSTANCES_READ)) {
+                rows.add(new Row(depth, states.getOrDefault(depth.instance(), Queue.State.FLOWING)));
+            }
+        }
+        boolean moreTenants = tenants.size() > TENANTS_PER_PAGE;
+        return new Model()
+                .with("name", name)
+                .with("childUrl", exchange.childUrl(name))
+                .with(
+                        "totals",
+                        Formats.count(rows.size(), "instance", "instances") + " · "
+                                + Formats.count(
+                                        rows.stream()
+                                                .mapToLong(row -> row.depth().items())
+                                                .sum(),
+                                        "item",
+                                        "items")
+                                + " · "
+                                + Formats.number(rows.stream()
+                                        .mapToLong(row -> row.depth().dead())
+                                        .sum()) + " dead")
+                .withList(
+                        "rows",
+                        rows.stream()
+                                .sorted(WORST_FIRST)
+                                .limit(ROWS)
+                                .map(row -> row(exchange, name, row))
+                                .toList())
+                .with("cutAt", rows.size() > ROWS ? ROWS : 0)
+                .with("readLimit", incomplete ? (long) INSTANCES_READ : 0)
+                .with("paged", moreTenants || !after.isEmpty())
+                .with("firstUrl", after.isEmpty() ? "" : exchange.url("/queues", "name", name))
+                .with(
+                        "nextUrl",
+                        moreTenants
+                                ? exchange.url("/queues", "name", name, "after", tenants.get(TENANTS_PER_PAGE - 1))
+                                : "");
+    }
+
+    private static Model row(Exchange exchange, String queue, Row row) {
+        Queue.Depth depth = row.depth();
+        String label = Formats.label(row.state());
+        Badge badge = switch (row.state()) {
+            case FLOWING -> depth.dead() > 0 ? Badge.warn("Dead items") : Badge.ok(label);
+            case CATCHING_UP -> Badge.info(label);
+            case SATURATED, PARKED -> Badge.warn(label);
+            case FAILING -> Badge.bad(label);
+        };
+        return new Model()
+                .with("instance", depth.instance())
+                .with("tenant", depth.tenant())
+                .with(
+                        "url",
+                        exchange.url("/queue", "name", queue, "tenant", depth.tenant(), "instance", depth.instance()))
+                .with("badge", badge.model())
+                .with("items", depth.items())
+                .with("age", depth.items() == 0 ? "–" : depth.age())
+                .with("dead", depth.dead())
+                .with(
+                        "requeue",
+                        depth.dead() == 0
+                                ? null
+                                : exchange.button(
+                                        "Requeue dead",
+                                        "requeue-dead",
+                                        "child",
+                                        queue,
+                                        "tenant",
+                                        depth.tenant(),
+                                        "instance",
+                                        depth.instance()));
+    }
+
+    static Page instance(Exchange exchange, Snapshot snapshot) {
+        String name = queue(exchange, snapshot).name();
+        String tenant = exchange.tenant();
+        String id = exchange.required("instance");
+        Queue queue = exchange.fanout().queue(name);
+        List<Queue.Instance> instances = queue.instances(tenant, INSTANCES_READ);
+        Optional<Queue.Instance> instance =
+                instances.stream().filter(found -> found.spec().id().equals(id)).findFirst();
+        if (instance.isEmpty() && instances.size() < INSTANCES_READ) {
+            throw Refusal.notFound(
+                    "The queue " + name + " has no instance \"" + id + "\" in the tenant \"" + tenant + "\".");
+        }
+        List<Queue.Dead> dead = queue.dead(tenant, id, ROWS + 1);
+        List<ParkedEntity> parked = queue.parked(tenant, id).list(ROWS + 1);
+        String[] target = {"child", name, "tenant", tenant, "instance", id};
+        Model model = new Model()
+                .with("name", name)
+                .with("queueUrl", exchange.url("/queues", "name", name))
+                .with("tenant", tenant)
+                .with("instance", id)
+                .with("filterFailure", instance.map(Queue.Instance::cause))
+                .with("payloadsShown", exchange.showPayloads())
+                .withList(
+                        "dead",
+                        dead.stream()
+                                .limit(ROWS)
+                                .map(item -> dead(exchange, item))
+                                .toList())
+                .with("deadCutAt", dead.size() > ROWS ? ROWS : 0)
+                .with("requeueDead", exchange.button("Requeue all", "requeue-dead", target))
+                .withList(
+                        "parked",
+                        parked.stream()
+                                .limit(ROWS)
+                                .map(entity -> parked(exchange, entity))
+                                .toList())
+                .with("parkedCutAt", parked.size() > ROWS ? ROWS : 0)
+                .with("requeueParked", exchange.button("Requeue all", "requeue-parked", target));
+        return new Page("queue", name + " " + id, REFRESH_SECONDS, model);
+    }
+
+    private static Model dead(Exchange exchange, Queue.Dead dead) {
+        Event event = dead.item().event();
+        return new Model()
+                .with("key", event.id().toString())
+                .with("entity", exchange.entityLink(event.entity()))
+                .with("eventType", event.type())
+                .with("version", event.version())
+                .with("cause", dead.cause())
+                .with("at", Formats.time(dead.diedAt()))
+                .with("payload", exchange.payload(event));
+    }
+
+    private static Model parked(Exchange exchange, ParkedEntity parked) {
+        return new Model()
+                .with("key", parked.entity().toString())
+                .with("entity", exchange.entityLink(parked.entity()))
+                .with("cause", parked.cause())
+                .with("at", Formats.time(parked.parkedAt()));
+    }
+}

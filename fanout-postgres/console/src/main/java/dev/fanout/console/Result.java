@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.console;
+
+/** The result of an action. A redirect carries only its name and a count, so a link cannot inject a message. */
+enum Result {
+    REQUEUED("Requested redelivery for %s. The node that runs the child executes the request."),
+    DISCARDED("Requested discarding the parked events of %s. The node that runs the child executes the request."),
+    ITEMS_REQUEUED("Requeued %s."),
+    PAUSED("Paused the child."),
+    RESUMED("Resumed the child."),
+    REBUILDING("Started the rebuild."),
+    CANCELLED("Cancelled the rebuild."),
+    UNCHANGED("Nothing was changed: the action no longer applies.");
+
+    private final String text;
+
+    Result(String text) {
+        this.text = text;
+    }
+
+    /** Returns the message that the request's URL selects, or an empty string. */
+    static String message(Exchange exchange) {
+        String digits = exchange.optional("count");
+        for (Result result : values()) {
+            if (result.name().equals(exchange.optional("done")) && digits.matches("[0-9]{1,18}")) {
+                long count = Long.parseLong(digits);
+                return result.text.replace(
+                        "%s",
+                        result == ITEMS_REQUEUED
+                                ? Formats.count(count, "dead item", "dead items")
+                                : Formats.entities(count));
+            }
+        }
+        return "";
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.samskivert.mustache.BasicCollector;
+import com.samskivert.mustache.Mustache;
+import com.samskivert.mustache.Template;
+import java.io.StringReader;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Renders pages. Templates escape every value, and can read nothing but a {@link Model}. */
+final class Templates {
+
+    private final Map<String, Template> compiled = new ConcurrentHashMap<>();
+    private final Mustache.Compiler compiler = Mustache.compiler()
+            .strictSections(true)
+            .emptyStringIsFalse(true)
+            .zeroIsFalse(true)
+            .withFormatter(Templates::format)
+            .withEscaper(Formats::html)
+            .withLoader(name -> new StringReader(source(name)))
+            // The default collector also reads fields and methods by reflection.
+            .withCollector(new BasicCollector() {
+                @Override
+                public <K, V> Map<K, V> createFetcherCache() {
+                    return new ConcurrentHashMap<>();
+                }
+            });
+
+    byte[] render(Page page, Exchange exchange) {
+        String section = switch (page.template()) {
+            case "overview", "child" -> "overview";
+            case "queues", "queue" -> "queues";
+            default -> page.template();
+        };
+        Model model = page.model()
+                .with("base", exchange.url(""))
+                .with("writable", exchange.writable())
+                .with("tokens", exchange.tokenFields())
+                .with("pageTitle", page.title())
+                .with("refresh", page.refreshSeconds())
+                .with(
+                        "plots",
+                        page.template().equals("overview") || page.template().equals("child"))
+                .with("inOverview", section.equals("overview"))
+                .with("inQueues", section.equals("queues"))
+                .with("inEntity", section.equals("entity"))
+                .with("result", Result.message(exchange));
+        model.with("content", template(page.template()).execute(model));
+        return template("layout").execute(model).getBytes(UTF_8);
+    }
+
+    private Template template(String name) {
+        return compiled.computeIfAbsent(name, missing -> compiler.compile(source(missing)));
+    }
+
+    private static String source(String name) {
+        return new String(Assets.read("templates/" + name + ".html"), UTF_8).strip();
+    }
+
+    private static String format(Object value) {
+        if (value instanceof Long number) {
+            return Formats.number(number);
+        }
+        return value instanceof Duration duration ? Formats.duration(duration) : value.toString();
+    }
+}
