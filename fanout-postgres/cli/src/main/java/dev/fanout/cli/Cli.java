@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import dev.fanout.FanoutException;
+import dev.fanout.StoreUnavailableException;
+import dev.fanout.UnknownChildException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import picocli.CommandLine;
+import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** Parses the arguments, runs the command, and turns every failure into a message and an exit code. */
+final class Cli {
+
+    private final Terminal terminal;
+    private final Map<String, String> environment;
+
+    Cli(Terminal terminal, Map<String, String> environment) {
+        this.terminal = terminal;
+        this.environment = environment;
+    }
+
+    int run(List<String> arguments) {
+        RootCommand options = new RootCommand();
+        Secrets secrets = new Secrets(arguments);
+        Output output = new Output(terminal, options, secrets);
+        try (Session session = new Session(options, environment, output, secrets)) {
+            return execute(parser(options).parseArgs(arguments.toArray(String[]::new)), session)
+                    .code();
+        } catch (RuntimeException e) {
+            CommandFailure failure = explain(e);
+            output.note("fanout: " + failure.getMessage());
+            if (!failure.remedy().isEmpty()) {
+                output.note(failure.remedy());
+            }
+            // The message of a parser's exception quotes the arguments.
+            if (options.verbose && !(e instanceof ParameterException)) {
+                StringWriter trace = new StringWriter();
+                e.printStackTrace(new PrintWriter(trace));
+                trace.toString().lines().forEach(line -> output.note(line.replace("\t", "    ")));
+            }
+            return failure.exit().code();
+        }
+    }
+
+    private static CommandLine parser(RootCommand options) {
+        return new CommandLine(options)
+                .registerConverter(Duration.class, Durations::parse)
+                // An id may start with '@' or '-'.
+                .setExpandAtFiles(false)
+                .setPosixClusteredShortOptionsAllowed(false);
+    }
+
+    private Exit execute(ParseResult parsed, Session session) {
+        List<CommandLine> path = parsed.asCommandLineList();
+        CommandLine command = path.get(path.size() - 1);
+        if (parsed.isVersionHelpRequested()) {
+            String version =
+                    Objects.requireNonNullElse(Cli.class.getPackage().getImplementationVersion(), "unpackaged");
+            session.output().result(Json.object("version", version), "fanout " + version);
+            return Exit.OK;
+        }
+        if (path.stream().anyMatch(CommandLine::isUsageHelpRequested)) {
+            terminal.out().print(command.getUsageMessage(Ansi.OFF));
+            return Exit.OK;
+        }
+        if (command.getCommand() instanceof Action action) {
+            return action.run(session);
+        }
+        terminal.err().print(command.getUsageMessage(Ansi.OFF));
+        return Exit.USAGE;
+    }
+
+    private static CommandFailure explain(RuntimeException e) {
+        if (e instanceof CommandFailure failure) {
+            return failure;
+        }
+        if (e instanceof UnmatchedArgumentException unmatched) {
+            return CommandFailure.usage(describe(unmatched), seeHelp(unmatched));
+        }
+        String message = String.valueOf(e.getMessage());
+        if (e instanceof ParameterException invalid) {
+            return CommandFailure.usage(message, seeHelp(invalid));
+        }
+        if (e instanceof StoreUnavailableException) {
+            return new CommandFailure(Exit.UNREACHABLE, message, "Repeat the command when the database is available.");
+        }
+        if (e instanceof UnknownChildException) {
+            return new CommandFailure(Exit.FAILED, message, "The status command lists the attached children.");
+        }
+        if (e instanceof FanoutException
+                || e instanceof IllegalArgumentException
+                || e instanceof IllegalStateException) {
+            boolean fromServer = e.getCause() instanceof SQLException;
+            return new CommandFailure(
+                    Exit.FAILED, message, fromServer ? "The doctor command checks the role and the server." : "");
+        }
+        return new CommandFailure(Exit.FAILED, e.toString(), "Repeat the command with --verbose for the stack trace.");
+    }
+
+    /** Quotes only the name of a command or a long option, because any other argument may be a password. */
+    private static String describe(UnmatchedArgumentException e) {
+        String first = e.getUnmatched().isEmpty() ? "" : e.getUnmatched().get(0);
+        String name = first.split("=", 2)[0];
+        if (name.matches("--[a-z-]+")) {
+            return "unknown option " + name;
+        }
+        if (first.startsWith("-")) {
+            return "unknown option; if it is an id, put -- before the first argument that is not an option";
+        }
+        if (e.getCommandLine().getSubcommands().isEmpty()) {
+            return "too many arguments";
+        }
+        List<String> similar = e.getSuggestions();
+        return "unknown command" + (similar.isEmpty() ? "" : "; the closest is " + similar.get(0));
+    }
+
+    private static String seeHelp(ParameterException e) {
+        return "See: " + e.getCommandLine().getCommandSpec().qualifiedName() + " --help";
+    }
+}

@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import dev.fanout.Children;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.ParkedEntity;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands for parked entities. */
+@Command(
+        name = "parked",
+        description = "List, show, requeue or discard parked entities.",
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {
+            ParkedCommands.ListParked.class,
+            ParkedCommands.Show.class,
+            ParkedCommands.Requeue.class,
+            ParkedCommands.Discard.class
+        })
+final class ParkedCommands {
+
+    private static final int CAUSES = 20;
+
+    private static Map<String, Object> json(ParkedEntity parked) {
+        return Json.object(
+                "entity",
+                parked.entity(),
+                "version",
+                parked.version(),
+                "eventId",
+                parked.event(),
+                "cause",
+                parked.cause(),
+                "attempts",
+                parked.attempts(),
+                "parkedAt",
+                parked.parkedAt(),
+                "lastTriedAt",
+                parked.lastTriedAt(),
+                "waiting",
+                parked.waiting());
+    }
+
+    private static Map<String, Object> json(String child, Children.ParkedCause group) {
+        return Json.object(
+                "child",
+                child,
+                "key",
+                group.key(),
+                "example",
+                group.example(),
+                "entities",
+                group.entities(),
+                "oldest",
+                group.oldest());
+    }
+
+    private static String command(
+            Session session, String verb, String child, @Nullable String instance, EntityRef entity) {
+        String options = Text.tenantOption(entity.tenant())
+                + (instance == null ? "" : " --instance=" + Text.shellWord(instance));
+        return session.command("parked " + verb + options, child, entity.type(), entity.id());
+    }
+
+    private static Exit requested(Session session, String child, String action, long entities) {
+        session.output()
+                .result(
+                        Json.object("child", child, "action", action, "entities", entities),
+                        entities == 0
+                                ? "No parked entity of " + child + " matches."
+                                : "Requested the " + action + " of " + Text.entities(entities) + ". The node that runs "
+                                        + child + " executes it: " + session.command("status"));
+        return Exit.OK;
+    }
+
+    @Command(name = "list", description = "List the causes, and one child's parked entities, longest parked first.")
+    static final class ListParked implements Action {
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "CHILD",
+                description = "The child. Without it, list the causes of all children.")
+        @Nullable
+        String child;
+
+        @Option(names = "--cause", paramLabel = "KEY", description = "List only the entities with this cause.")
+        @Nullable
+        String cause;
+
+        @Option(
+                names = "--limit",
+                paramLabel = "N",
+                converter = Limit.class,
+                description = "The size of a page. Default: 20.")
+        int limit = 20;
+
+        @Option(names = "--from", paramLabel = "POSITION", description = "Continue after an earlier page.")
+        String from = "";
+
+        @Option(
+                names = "--instance",
+                paramLabel = "INSTANCE",
+                description = "List what is parked for this instance of a queue.")
+        @Nullable
+        String instance;
+
+        @Mixin
+        TenantOption tenant = new TenantOption();
+
+        @Override
+        public Exit run(Session session) {
+            validate();
+            List<Map<String, Object>> causes = new ArrayList<>();
+            List<String> lines = instance == null ? causes(session, causes) : new ArrayList<>();
+            Children.ParkedPage page = page(session);
+            if (child != null && !page.entities().isEmpty()) {
+                describe(session, child, page, lines);
+            } else if (!causes.isEmpty() && child == null) {
+                lines.add("");
+                lines.add("Next: "
+                        + session.command(
+                                "parked list", String.valueOf(causes.get(0).get("child"))));
+            } else if (instance != null) {
+                lines.add("Nothing is parked.");
+            }
+            List<Map<String, Object>> entities =
+                    page.entities().stream().map(ParkedCommands::json).toList();
+            session.output().result(Json.object("causes", causes, "entities", entities, "next", page.next()), lines);
+            return Exit.OK;
+        }
+
+        private void validate() {
+            boolean paged = cause != null || !from.isEmpty();
+            if (child == null && (paged || instance != null)) {
+                throw CommandFailure.usage("--cause, --from and --instance need a CHILD", "Name the child.");
+            }
+            if (instance == null ? tenant.given != null : paged) {
+                throw CommandFailure.usage(
+                        "the options do not fit together",
+                        "Use --tenant only with --instance, and --cause or --from only without it.");
+            }
+        }
+
+        private List<String> causes(Session session, List<Map<String, Object>> json) {
+            Table table = new Table("CHILD", "KEY", "ENTITIES", "SINCE", "CAUSE");
+            for (String name : child == null ? session.attached() : List.of(child)) {
+                for (Children.ParkedCause group : session.fanout().children().parkedCauses(name, CAUSES)) {
+                    table.add(name, group.key(), group.entities(), group.oldest(), Text.shorten(group.example(), 200));
+                    json.add(json(name, group));
+                }
+            }
+            return table.linesOr("Nothing is parked.");
+        }
+
+        private Children.ParkedPage page(Session session) {
+            if (child == null) {
+                return new Children.ParkedPage(List.of(), Optional.empty());
+            }
+            return instance == null
+                    ? session.fanout().children().parkedPage(child, cause, from, limit)
+                    : new Children.ParkedPage(
+                            session.fanout()
+                                    .queue(child)
+                                    .parked(tenant.orDefault(), instance)
+                                    .list(limit),
+                            Optional.empty());
+        }
+
+        private void describe(Session session, String name, Children.ParkedPage page, List<String> lines) {
+            Table table = new Table("TENANT", "TYPE", "ID", "VERSION", "EVENTS", "PARKED AT", "CAUSE");
+            for (ParkedEntity parked : page.entities()) {
+                EntityRef entity = parked.entity();
+                table.add(
+                        entity.tenant(),
+                        entity.type(),
+                        entity.id(),
+                        parked.version(),
+                        parked.waiting(),
+                        parked.parkedAt(),
+                        Text.shorten(parked.cause(), 80));
+            }
+            lines.add("");
+            lines.addAll(table.linesOr(""));
+            lines.add("");
+            String selected = cause == null ? "" : " --cause=" + Text.shellWord(cause);
+            page.next()
+                    .ifPresent(next -> lines.add("More:          "
+                            + session.command(
+                                    "parked list" + selected + " --limit=" + limit + " --from=" + Text.shellWord(next),
+                                    name)));
+            EntityRef first = page.entities().get(0).entity();
+            lines.add("Details:       " + command(session, "show", name, instance, first));
+            lines.add("After the fix: "
+                    + (instance != null
+                            ? command(session, "requeue", name, instance, first)
+                            : session.command("parked requeue" + (cause == null ? " --all" : selected), name)));
+        }
+    }
+
+    @Command(name = "show", description = "Show a parked entity, its full cause and the event that failed.")
+    static final class Show implements Action {
+        @Parameters(index = "0", paramLabel = "CHILD", description = "The child.")
+        String child = "";
+
+        @Parameters(index = "1", paramLabel = "TYPE", description = "The entity's type.")
+        String type = "";
+
+        @Parameters(index = "2", paramLabel = "ID", description = "The entity's id.")
+        String id = "";
+
+        @Option(
+                names = "--instance",
+                paramLabel = "INSTANCE",
+                description = "Show what is parked for this instance of a queue.")
+        @Nullable
+        String instance;
+
+        @Option(names = "--payloads", description = "Include the payload.")
+        boolean payloads;
+
+        @Mixin
+        TenantOption tenant = new TenantOption();
+
+        @Override
+        public Exit run(Session session) {
+            EntityRef entity = tenant.entity(type, id);
+            ParkedEntity parked = ParkedSelection.find(
+                    session,
+                    child,
+                    Optional.ofNullable(instance)
+                            .map(name -> session.fanout().queue(child).parked(entity.tenant(), name)),
+                    entity);
+            Optional<Event> event = session.fanout().history(entity, parked.version() - 1, 1).events().stream()
+                    .filter(stored -> stored.version() == parked.version())
+                    .findFirst();
+            List<String> lines = new ArrayList<>();
+            lines.add("Entity:   " + entity);
+            lines.add("Event:    " + event.map(failed -> failed.type() + ", ").orElse("") + "version "
+                    + parked.version() + ", id " + parked.event());
+            lines.add("Parked:   " + Text.time(parked.parkedAt()) + ", holding " + Text.events(parked.waiting()));
+            lines.add("Attempts: " + parked.attempts() + ", the last at " + Text.time(parked.lastTriedAt()));
+            lines.add("Cause:    " + parked.cause());
+            event.filter(failed -> payloads)
+                    .ifPresent(failed -> lines.add("Payload:  " + Json.oneLine(failed.payload())));
+            lines.add("");
+            lines.add("After the fix: " + command(session, "requeue", child, instance, entity));
+            lines.add("To give up:    " + command(session, "discard", child, instance, entity));
+            Map<String, Object> json = json(parked);
+            json.put("event", event.map(failed -> Json.event(failed, payloads)));
+            session.output().result(json, lines);
+            return Exit.OK;
+        }
+    }
+
+    @Command(name = "requeue", description = "Deliver parked events again.")
+    static final class Requeue implements Action {
+        @Mixin
+        ParkedSelection selection = new ParkedSelection();
+
+        @Override
+        public Exit run(Session session) {
+            selection.validate();
+            return requested(session, selection.child, "requeue", selection.requeue(session));
+        }
+    }
+
+    @Command(name = "discard", description = "Drop parked events. Later events are delivered normally.")
+    static final class Discard implements Action {
+        @Mixin
+        ParkedSelection selection = new ParkedSelection();
+
+        @Mixin
+        Confirmation confirmation = new Confirmation();
+
+        @Override
+        public Exit run(Session session) {
+            selection.validate();
+            confirmation.require(
+                    session,
+                    "discard " + selection.describe(session) + ", which " + selection.child + " then never receives");
+            return requested(session, selection.child, "discard", selection.discard(session));
+        }
+    }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import dev.fanout.Children;
+import dev.fanout.EntityRef;
+import dev.fanout.ParkedEntities;
+import dev.fanout.ParkedEntity;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The arguments that select what to requeue or discard: one entity, the entities with one cause, or all. */
+final class ParkedSelection {
+
+    @Parameters(index = "0", paramLabel = "CHILD", description = "The child.")
+    String child = "";
+
+    @Parameters(index = "1", arity = "0..1", paramLabel = "TYPE", description = "The entity's type.")
+    @Nullable
+    String type;
+
+    @Parameters(index = "2", arity = "0..1", paramLabel = "ID", description = "The entity's id.")
+    @Nullable
+    String id;
+
+    @Option(
+            names = "--cause",
+            paramLabel = "KEY",
+            description = "Select the entities with a cause that parked list shows.")
+    @Nullable
+    String cause;
+
+    @Option(names = "--all", description = "Select all of the child's parked entities.")
+    boolean all;
+
+    @Option(
+            names = "--instance",
+            paramLabel = "INSTANCE",
+            description = "Select what is parked for this instance of a queue.")
+    @Nullable
+    String instance;
+
+    @Mixin
+    TenantOption tenant = new TenantOption();
+
+    void validate() {
+        if (Stream.of(id != null, cause != null, all).filter(given -> given).count() != 1
+                || (type != null && id == null)) {
+            throw CommandFailure.usage(
+                    "the selection is missing or ambiguous", "Give exactly one of TYPE ID, --cause KEY and --all.");
+        }
+        if (tenant.given != null && id == null && instance == null) {
+            throw CommandFailure.usage(
+                    "--cause and --all select the entities of every tenant", "Remove --tenant, or name one entity.");
+        }
+        if (instance != null && cause != null) {
+            throw CommandFailure.usage(
+                    "an instance's entities are not grouped by cause", "Give TYPE ID instead of --cause.");
+        }
+    }
+
+    long requeue(Session session) {
+        Optional<ParkedEntities> ofInstance = ofInstance(session);
+        Children<?> children = session.fanout().children();
+        if (type != null && id != null) {
+            EntityRef entity = tenant.entity(type, id);
+            return one(
+                    session,
+                    entity,
+                    ofInstance.isPresent() ? ofInstance.get().requeue(entity) : children.requeue(child, entity));
+        }
+        if (ofInstance.isPresent()) {
+            return ofInstance.get().requeue();
+        }
+        return cause != null ? children.requeueByCause(child, cause) : children.requeue(child);
+    }
+
+    /** Describes what {@link #discard} would select now. Fails if a named entity is not parked. */
+    String describe(Session session) {
+        Children<?> children = session.fanout().children();
+        if (type != null && id != null) {
+            ParkedEntity parked = find(session, child, ofInstance(session), tenant.entity(type, id));
+            return Text.count(parked.waiting(), "parked event", "parked events") + " of " + parked.entity();
+        }
+        if (instance != null) {
+            throw CommandFailure.usage(
+                    "an instance's entities are discarded one at a time", "Give TYPE ID instead of --all.");
+        }
+        long entities = children.parkedCauses(child, Integer.MAX_VALUE).stream()
+                .filter(group -> cause == null || group.key().equals(cause))
+                .mapToLong(Children.ParkedCause::entities)
+                .sum();
+        return "the parked events of every entity" + (cause == null ? "" : " with cause " + cause) + " (now "
+                + Text.entities(entities) + ")";
+    }
+
+    long discard(Session session) {
+        Children<?> children = session.fanout().children();
+        if (type != null && id != null) {
+            Optional<ParkedEntities> ofInstance = ofInstance(session);
+            EntityRef entity = tenant.entity(type, id);
+            return one(
+                    session,
+                    entity,
+                    ofInstance.isPresent() ? ofInstance.get().discard(entity) : children.discard(child, entity));
+        }
+        return cause != null ? children.discardByCause(child, cause) : children.discard(child);
+    }
+
+    private Optional<ParkedEntities> ofInstance(Session session) {
+        return Optional.ofNullable(instance)
+                .map(name -> session.fanout().queue(child).parked(tenant.orDefault(), name));
+    }
+
+    private long one(Session session, EntityRef entity, boolean found) {
+        if (!found) {
+            throw notParked(session, child, entity);
+        }
+        return 1;
+    }
+
+    static ParkedEntity find(Session session, String child, Optional<ParkedEntities> ofInstance, EntityRef entity) {
+        Optional<ParkedEntity> found = ofInstance.isPresent()
+                ? ofInstance.get().list(Integer.MAX_VALUE).stream()
+                        .filter(parked -> parked.entity().equals(entity))
+                        .findFirst()
+                : session.fanout().children().parked(child, entity);
+        return found.orElseThrow(() -> notParked(session, child, entity));
+    }
+
+    private static CommandFailure notParked(Session session, String child, EntityRef entity) {
+        return new CommandFailure(
+                Exit.FAILED,
+                entity + " is not parked in " + child,
+                "Check the type, the id and --tenant: " + session.command("parked list", child));
+    }
+}

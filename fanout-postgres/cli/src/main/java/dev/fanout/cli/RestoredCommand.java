@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import dev.fanout.Children;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Reports a restore, and lists the rebuilds that it requires. */
+@Command(name = "restored", description = "Report a database restore that fanout cannot detect.")
+final class RestoredCommand implements Action {
+
+    @Mixin
+    Confirmation confirmation = new Confirmation();
+
+    @Override
+    public Exit run(Session session) {
+        Children<?> children = session.fanout().children();
+        confirmation.require(
+                session, "fence all running workers and mark every child with an external store as needing a rebuild");
+        session.fanout().restored();
+        List<String> marked = children.list().stream()
+                .filter(child -> child.needsRebuild() && child.state() != Children.State.DETACHED)
+                .map(Children.Child::name)
+                .toList();
+        List<String> lines = new ArrayList<>();
+        lines.add("Recorded the restore. "
+                + (marked.isEmpty() ? "No child needs a rebuild." : "Start the application, then run:"));
+        marked.forEach(child -> lines.add("  " + session.command("rebuild", child)));
+        session.output().result(Json.object("needsRebuild", marked), lines);
+        return Exit.OK;
+    }
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Children;
+import dev.fanout.Fanout;
+import dev.fanout.LagLimits;
+import dev.fanout.StartRefusedException;
+import dev.fanout.postgres.MigrationMode;
+import dev.fanout.postgres.PostgresStore;
+import java.net.UnknownHostException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** Gives one command its output and its database. Connects on first use, and never starts the engine. */
+final class Session implements AutoCloseable {
+
+    /** The store's refusal of an old schema. Its remedy names Java methods, so this class replaces it. */
+    private static final Pattern BEHIND = Pattern.compile("has (\\d+) of the (\\d+) migrations");
+
+    private final RootCommand options;
+    private final Map<String, String> environment;
+    private final Output output;
+    private final Secrets secrets;
+    private @Nullable PGSimpleDataSource source;
+    private @Nullable HikariDataSource pool;
+    private @Nullable Fanout<Connection> fanout;
+
+    Session(RootCommand options, Map<String, String> environment, Output output, Secrets secrets) {
+        this.options = options;
+        this.environment = environment;
+        this.output = output;
+        this.secrets = secrets;
+    }
+
+    Output output() {
+        return output;
+    }
+
+    String schema() {
+        return options.schema;
+    }
+
+    Map<String, String> environment() {
+        return environment;
+    }
+
+    /** Returns an unpooled data source, after one successful login. */
+    PGSimpleDataSource dataSource() {
+        if (source != null) {
+            return source;
+        }
+        PGSimpleDataSource resolved = ConnectionSettings.resolve(options.url, environment);
+        // Masking a password that is also a visible name would reveal it, and garble the message.
+        List<@Nullable String> visible =
+                Arrays.asList("fanout", schema(), resolved.getUser(), resolved.getDatabaseName());
+        for (String password : new String[] {resolved.getPassword(), resolved.getSslPassword()}) {
+            if (password != null && !visible.contains(password)) {
+                secrets.add(password);
+            }
+        }
+        // The engine would wait for an unreachable database. A command fails at once.
+        try {
+            resolved.getConnection().close();
+        } catch (SQLException e) {
+            String reason = e.getCause() instanceof UnknownHostException ? "unknown host" : firstSentence(e);
+            throw new CommandFailure(
+                    Exit.UNREACHABLE, "cannot connect to " + describe(resolved) + ": " + reason, remedy(e), e);
+        }
+        source = resolved;
+        return resolved;
+    }
+
+    private static String firstSentence(SQLException e) {
+        String message = String.valueOf(e.getMessage()).split("\\. |\n", 2)[0];
+        Throwable cause = e.getCause();
+        return message.endsWith("failed.") && cause != null ? String.valueOf(cause.getMessage()) : message;
+    }
+
+    private static String remedy(SQLException e) {
+        String state = String.valueOf(e.getSQLState());
+        if (state.startsWith("28") || String.valueOf(e.getMessage()).contains("password")) {
+            return "Check the user, and give the password in the URL, in PGPASSWORD or in ~/.pgpass.";
+        }
+        return state.equals("3D000")
+                ? "Check the database's name in the URL or in PGDATABASE."
+                : "Check the host, the port and the TLS settings, and that the server is running.";
+    }
+
+    /** Names the schema, the database and the server, for messages. */
+    String target() {
+        return "schema " + schema() + " of " + describe(dataSource());
+    }
+
+    private static String describe(PGSimpleDataSource source) {
+        StringJoiner addresses = new StringJoiner(",");
+        for (int i = 0; i < source.getServerNames().length; i++) {
+            addresses.add(source.getServerNames()[i] + ":" + source.getPortNumbers()[i]);
+        }
+        return "database " + source.getDatabaseName() + " at " + addresses;
+    }
+
+    /** Returns an engine whose opening has checked the schema and written nothing. */
+    Fanout<Connection> fanout() {
+        return fanout(LagLimits.defaults());
+    }
+
+    /** As {@link #fanout()}. The limits apply only if this call opens the engine. */
+    Fanout<Connection> fanout(LagLimits limits) {
+        return fanout != null ? fanout : open(PostgresStore.Builder::administrative, limits);
+    }
+
+    /** Creates or upgrades the schema. */
+    void migrate() {
+        // build() returns if the connection is lost during the migration. The first call then fails.
+        open(store -> store.migration(MigrationMode.MIGRATE), LagLimits.defaults())
+                .children()
+                .list();
+    }
+
+    private Fanout<Connection> open(UnaryOperator<PostgresStore.Builder> mode, LagLimits limits) {
+        HikariDataSource connections = new HikariDataSource();
+        pool = connections;
+        PostgresStore.Builder store =
+                mode.apply(PostgresStore.builder(connections).schema(schema()));
+        connections.setDataSource(dataSource());
+        connections.setPoolName("fanout-cli");
+        connections.setMaximumPoolSize(4);
+        connections.setMinimumIdle(0);
+        connections.setConnectionTimeout(10_000);
+        connections.setInitializationFailTimeout(-1);
+        try {
+            fanout = Fanout.builder(store.direct(dataSource()).build())
+                    .codec(new LazyCodec())
+                    .lagLimits(limits)
+                    .build();
+            return fanout;
+        } catch (StartRefusedException e) {
+            throw explain(e);
+        }
+    }
+
+    private RuntimeException explain(StartRefusedException e) {
+        Matcher behind = BEHIND.matcher(String.valueOf(e.getMessage()));
+        if (!behind.find()) {
+            return e;
+        }
+        if (behind.group(1).equals("0")) {
+            return new CommandFailure(
+                    Exit.FAILED,
+                    "fanout is not installed in " + target(),
+                    "Check the database and --schema. To install it there, run: " + command("migrate"),
+                    e);
+        }
+        return new CommandFailure(
+                Exit.FAILED,
+                target() + " is at version " + behind.group(1) + ", and this release needs " + behind.group(2),
+                "Use the jar of the application's release. If you are upgrading the application, run: "
+                        + command("migrate"),
+                e);
+    }
+
+    /** Returns the names of the children that are attached or paused. */
+    List<String> attached() {
+        return fanout().children().list().stream()
+                .filter(child -> child.state() != Children.State.DETACHED)
+                .map(Children.Child::name)
+                .toList();
+    }
+
+    void requireAttached(String child) {
+        if (!attached().contains(child)) {
+            throw notAttached(child);
+        }
+    }
+
+    CommandFailure notAttached(String child) {
+        return new CommandFailure(
+                Exit.FAILED, "no child '" + child + "' is attached", "Attached children: " + attached());
+    }
+
+    /** Returns a command line to paste into a shell. It omits --url, which can hold the password. */
+    String command(String commandAndOptions, String... arguments) {
+        List<String> words = new ArrayList<>(List.of("fanout", commandAndOptions));
+        if (!schema().equals(RootCommand.DEFAULT_SCHEMA)) {
+            words.add("--schema=" + Text.shellWord(schema()));
+        }
+        if (Stream.of(arguments).anyMatch(argument -> argument.startsWith("-"))) {
+            words.add("--");
+        }
+        Stream.of(arguments).map(Text::shellWord).forEach(words::add);
+        return String.join(" ", words);
+    }
+
+    @Override
+    public void close() {
+        // An interrupt ends watch and tail. With the flag still set, HikariCP would leave its threads running.
+        boolean interrupted = Thread.interrupted();
+        if (fanout != null) {
+            fanout.close(Duration.ofSeconds(1));
+        }
+        if (pool != null) {
+            pool.close();
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

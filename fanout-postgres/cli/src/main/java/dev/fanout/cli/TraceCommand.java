@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.HistoryPage;
+import dev.fanout.Inspector;
+import dev.fanout.ParkedEntity;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Shows how far an entity's events have been delivered. */
+@Command(name = "trace", description = "Show an entity's events, and the version that each child has applied.")
+final class TraceCommand implements Action {
+
+    @Parameters(index = "0", paramLabel = "TYPE", description = "The entity's type.")
+    String type = "";
+
+    @Parameters(index = "1", paramLabel = "ID", description = "The entity's id.")
+    String id = "";
+
+    @Option(
+            names = "--limit",
+            paramLabel = "N",
+            converter = Limit.class,
+            description = "Show the last N events. Default: 20.")
+    int limit = 20;
+
+    @Option(names = "--payloads", description = "Include the payloads.")
+    boolean payloads;
+
+    @Mixin
+    TenantOption tenant = new TenantOption();
+
+    /** Returns the entity's current version, and fails if the entity does not exist. */
+    static long latestVersion(Session session, EntityRef entity) {
+        long version = session.fanout().history(entity, 0, 1).latestVersion();
+        if (version == 0) {
+            throw new CommandFailure(
+                    Exit.FAILED, "there is no entity " + entity, "Check the type, the id and --tenant.");
+        }
+        return version;
+    }
+
+    @Override
+    public Exit run(Session session) {
+        EntityRef entity = tenant.entity(type, id);
+        long latest = latestVersion(session, entity);
+        List<Event> events = lastEvents(session, entity, latest);
+
+        Table children = new Table("CHILD", "STATE", "APPLIED VERSION", "CAUSE");
+        List<Map<String, Object>> deliveries = new ArrayList<>();
+        for (Inspector.Delivery delivery : session.fanout().inspect().deliveries(entity)) {
+            Optional<String> cause = delivery.state() == Inspector.Delivery.State.PARKED
+                    ? session.fanout()
+                            .children()
+                            .parked(delivery.child(), entity)
+                            .map(ParkedEntity::cause)
+                    : Optional.empty();
+            children.add(
+                    delivery.child(), delivery.state(), delivery.appliedVersion(), Text.shorten(cause.orElse(""), 200));
+            deliveries.add(Json.object(
+                    "child",
+                    delivery.child(),
+                    "state",
+                    delivery.state(),
+                    "appliedVersion",
+                    delivery.appliedVersion(),
+                    "cause",
+                    cause));
+        }
+        Table history = new Table("VERSION", "OCCURRED AT", "EVENT", "NOTE", "PAYLOAD");
+        for (Event event : events) {
+            history.add(
+                    event.version(),
+                    event.occurredAt(),
+                    event.type(),
+                    event.erased() ? "erased" : event.deleted() ? "deleted" : "",
+                    payloads ? Json.oneLine(event.payload()) : "");
+        }
+
+        List<String> lines = new ArrayList<>(List.of(entity + " is at version " + latest, ""));
+        lines.addAll(children.linesOr("Its events reach no child."));
+        lines.add("");
+        lines.addAll(history.linesOr("Its events were pruned."));
+        session.output()
+                .result(
+                        Json.object(
+                                "entity",
+                                entity,
+                                "version",
+                                latest,
+                                "deliveries",
+                                deliveries,
+                                "events",
+                                events.stream()
+                                        .map(event -> Json.event(event, payloads))
+                                        .toList()),
+                        lines);
+        return Exit.OK;
+    }
+
+    private List<Event> lastEvents(Session session, EntityRef entity, long latest) {
+        List<Event> events = new ArrayList<>();
+        for (long after = Math.max(0, latest - limit); after < latest; ) {
+            HistoryPage page = session.fanout().history(entity, after, (int) (latest - after));
+            events.addAll(page.events());
+            after = page.events().isEmpty() ? latest : page.nextAfter();
+        }
+        return events;
+    }
+}
