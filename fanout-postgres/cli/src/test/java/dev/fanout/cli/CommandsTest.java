@@ -375,6 +375,7 @@ class CommandsTest {
     void a_late_backlog_that_does_not_shrink_is_critical() throws Exception {
         app.deliver(A);
         app.fanout.children().pause("search");
+        // The restart makes the node see the pause before the next event arrives.
         app.fanout.stop(Duration.ofSeconds(10));
         app.fanout.start();
         app.append(B);
