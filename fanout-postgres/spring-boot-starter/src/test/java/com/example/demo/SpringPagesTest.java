@@ -51,6 +51,7 @@ class SpringPagesTest {
         try (ConfigurableApplicationContext context = SpringApplication.from(DemoApplication::main)
                 .run(
                         "--spring.config.location=" + file.toUri(),
+                        "--spring.main.web-application-type=none",
                         "--spring.datasource.url=" + database.jdbcUrl(),
                         "--spring.datasource.username=" + database.user(),
                         "--spring.datasource.password=" + database.password())

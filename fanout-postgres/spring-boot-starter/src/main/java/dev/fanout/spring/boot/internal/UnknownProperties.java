@@ -24,7 +24,7 @@ import org.springframework.core.env.Environment;
 public final class UnknownProperties {
 
     private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("fanout");
-    private static final Set<String> BOUND_ELSEWHERE = Set.of("metrics", "health");
+    private static final Set<String> BOUND_ELSEWHERE = Set.of("metrics", "health", "console");
     private static final String STREAM_HINT = " (a stream has " + keys(FanoutProperties.Stream.class)
             + ", and a stream name with a dot needs brackets, as in fanout.streams[shop.orders].entities)";
 
