@@ -13,7 +13,7 @@
 
   <artifactId>fanout-example-spring-shop</artifactId>
   <name>fanout-example-spring-shop</name>
-  <description>Not published: a Spring Boot service with three projections.</description>
+  <description>Not published: a Spring Boot service with four projections and the web console.</description>
 
   <properties>
     <!-- Boot 3.5's versions replace the parent's. Boot's own dependencies do not converge. -->
@@ -41,6 +41,10 @@
     <dependency>
       <groupId>dev.fanout</groupId>
       <artifactId>fanout-spring-boot-starter</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.fanout</groupId>
+      <artifactId>fanout-console</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

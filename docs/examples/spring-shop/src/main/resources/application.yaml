@@ -1,5 +1,13 @@
 fanout.streams.orders.entities: order
 
+fanout.console:
+  enabled: true
+  writable: true
+  show-payloads: true
+
+# The shop has no authentication, so it accepts local connections only.
+server.address: 127.0.0.1
+
 shop:
   index-directory: order-index
   reminder-delay: 24h
@@ -7,6 +15,7 @@ shop:
 spring:
   application.name: shop
   jpa.open-in-view: false
+  mustache.check-template-location: false # the console brings JMustache; the shop has no templates
   sql.init.mode: always
 
 management.endpoints.web.exposure.include: health,fanout

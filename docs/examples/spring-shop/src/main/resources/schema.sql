@@ -18,3 +18,13 @@ create table if not exists reminder (
     order_id bigint primary key,
     customer text not null
 );
+
+create table if not exists credit_limit (
+    customer text primary key,
+    amount   numeric not null
+);
+
+create table if not exists invoice (
+    order_id bigint primary key,
+    total    numeric not null
+);

@@ -14,6 +14,7 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
@@ -35,12 +36,19 @@ class ShopController {
     private final CustomerSummaries summaries;
     private final OrderSearch search;
     private final PaymentReminders reminders;
+    private final Invoices invoices;
 
-    ShopController(OrderService orders, CustomerSummaries summaries, OrderSearch search, PaymentReminders reminders) {
+    ShopController(
+            OrderService orders,
+            CustomerSummaries summaries,
+            OrderSearch search,
+            PaymentReminders reminders,
+            Invoices invoices) {
         this.orders = orders;
         this.summaries = summaries;
         this.search = search;
         this.reminders = reminders;
+        this.invoices = invoices;
     }
 
     @PostMapping("/orders")
@@ -68,6 +76,17 @@ class ShopController {
     @GetMapping("/reminders")
     List<PaymentReminders.Reminder> reminders() {
         return reminders.findAll();
+    }
+
+    @PutMapping("/customers/{customer}/credit-limit")
+    @ResponseStatus(HttpStatus.NO_CONTENT)
+    void setCreditLimit(@PathVariable String customer, @RequestParam BigDecimal amount) {
+        invoices.setCreditLimit(customer, amount);
+    }
+
+    @GetMapping("/invoices")
+    List<Invoices.Invoice> invoices() {
+        return invoices.findAll();
     }
 
     @ExceptionHandler

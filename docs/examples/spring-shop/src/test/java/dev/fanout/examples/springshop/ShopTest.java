@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.fanout.examples.springshop.CustomerSummaries.Summary;
+import dev.fanout.examples.springshop.Invoices.Invoice;
 import dev.fanout.examples.springshop.OrderSearch.Hit;
 import dev.fanout.examples.springshop.PaymentReminders.Reminder;
 import dev.fanout.examples.springshop.ShopController.NewOrder;
@@ -13,6 +14,8 @@ import dev.fanout.testkit.spring.AutoConfigureFanout;
 import dev.fanout.testkit.spring.FanoutTester;
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -21,14 +24,18 @@ import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
 import org.springframework.boot.test.web.client.TestRestTemplate;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.HttpStatusCode;
+import org.springframework.http.RequestEntity;
+import org.springframework.http.ResponseEntity;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.LinkedMultiValueMap;
+import org.springframework.util.MultiValueMap;
+import org.springframework.web.util.HtmlUtils;
 
 @Tag("long")
 @AutoConfigureFanout
 @SpringBootTest(
         webEnvironment = WebEnvironment.RANDOM_PORT,
         properties = {
-            "server.address=127.0.0.1",
             "management.endpoint.health.show-details=always",
             "shop.index-directory=target/order-index-${random.uuid}",
             "shop.reminder-delay=1s"
@@ -80,6 +87,22 @@ class ShopTest {
     }
 
     @Test
+    void an_order_above_the_credit_limit_is_parked_until_the_console_requeues_it() {
+        long samovar = place("edsger", "Samovar", "1800.00");
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() ->
+                        assertThat(http.getForObject("/fanout", String.class)).contains("exceeds the credit limit"));
+        assertThat(http.getForObject("/invoices", Invoice[].class)).noneMatch(invoice -> invoice.orderId() == samovar);
+
+        http.put("/customers/edsger/credit-limit?amount=5000", null);
+        submit("/fanout/child?name=invoices", "requeue");
+
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(http.getForObject("/invoices", Invoice[].class))
+                        .contains(new Invoice(samovar, new BigDecimal("1800.00"))));
+    }
+
+    @Test
     void paying_an_unknown_order_is_refused() {
         assertThat(pay(0)).isEqualTo(HttpStatus.NOT_FOUND);
     }
@@ -92,6 +115,26 @@ class ShopTest {
         assertThat(health.at("/components/fanout/status").asText()).isEqualTo("UP");
         assertThat(http.getForObject("/actuator/fanout", String.class))
                 .contains("customer-summaries", "order-search", "payment-reminders");
+    }
+
+    /** Submits the page's first form for the action, as a browser would. */
+    private void submit(String page, String action) {
+        ResponseEntity<String> shown = http.getForEntity(page, String.class);
+        MatchResult form = Pattern.compile("(?s)<form[^>]* action=\"([^\"]*" + action + "[^\"]*)\".*?</form>")
+                .matcher(shown.getBody())
+                .results()
+                .findFirst()
+                .orElseThrow();
+        MultiValueMap<String, String> fields = new LinkedMultiValueMap<>();
+        Pattern.compile(" name=\"([^\"]*)\" value=\"([^\"]*)\"")
+                .matcher(form.group())
+                .results()
+                .forEach(field -> fields.add(field.group(1), HtmlUtils.htmlUnescape(field.group(2))));
+        RequestEntity<?> request = RequestEntity.post(HtmlUtils.htmlUnescape(form.group(1)))
+                .header("Cookie", shown.getHeaders().getFirst("Set-Cookie").split(";", 2)[0])
+                .body(fields);
+        assertThat(http.exchange(request, String.class).getStatusCode().isError())
+                .isFalse();
     }
 
     private long place(String customer, String product, String total) {

@@ -22,7 +22,8 @@ public final class DemoLauncher {
 
     private static final String INSTRUCTIONS = """
 
-            The shop is running. Try these in another terminal; Ctrl-C stops it.
+            The shop is running; Ctrl-C stops it. Open the console at URL/fanout
+            and try these in another terminal.
 
             # Place two orders and pay the first
             curl -w '\\n' URL/orders -H 'Content-Type: application/json' -d '{"customer":"ada","product":"Blue teapot","total":24.50}'
@@ -35,6 +36,13 @@ public final class DemoLauncher {
 
             # An order that is unpaid after 10 seconds gets a reminder
             curl -w '\\n' URL/reminders
+
+            # An order above the credit limit is parked. The console shows it, with the cause.
+            curl -w '\\n' URL/orders -H 'Content-Type: application/json' -d '{"customer":"ada","product":"Samovar","total":1800}'
+
+            # Raise the limit and press Requeue in the console. The order then gets its invoice.
+            curl -X PUT 'URL/customers/ada/credit-limit?amount=5000'
+            curl -w '\\n' URL/invoices
 
             # Health, and the lag of each projection
             curl -w '\\n' URL/actuator/health
