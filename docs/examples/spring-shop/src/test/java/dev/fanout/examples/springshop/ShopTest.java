@@ -13,6 +13,7 @@ import dev.fanout.examples.springshop.ShopController.NewOrder;
 import dev.fanout.testkit.spring.AutoConfigureFanout;
 import dev.fanout.testkit.spring.FanoutTester;
 import java.math.BigDecimal;
+import java.net.URI;
 import java.time.Duration;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -95,7 +96,7 @@ class ShopTest {
         assertThat(http.getForObject("/invoices", Invoice[].class)).noneMatch(invoice -> invoice.orderId() == samovar);
 
         http.put("/customers/edsger/credit-limit?amount=5000", null);
-        submit("/fanout/child?name=invoices", "requeue");
+        submit("/fanout/child?name=invoices", "requeue[^\"]*id=" + samovar);
 
         await().atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertThat(http.getForObject("/invoices", Invoice[].class))
@@ -117,7 +118,7 @@ class ShopTest {
                 .contains("customer-summaries", "order-search", "payment-reminders");
     }
 
-    /** Submits the page's first form for the action, as a browser would. */
+    /** Submits the page's first form whose address matches the pattern, as a browser would. */
     private void submit(String page, String action) {
         ResponseEntity<String> shown = http.getForEntity(page, String.class);
         MatchResult form = Pattern.compile("(?s)<form[^>]* action=\"([^\"]*" + action + "[^\"]*)\".*?</form>")
@@ -130,7 +131,7 @@ class ShopTest {
                 .matcher(form.group())
                 .results()
                 .forEach(field -> fields.add(field.group(1), HtmlUtils.htmlUnescape(field.group(2))));
-        RequestEntity<?> request = RequestEntity.post(HtmlUtils.htmlUnescape(form.group(1)))
+        RequestEntity<?> request = RequestEntity.post(URI.create(HtmlUtils.htmlUnescape(form.group(1))))
                 .header("Cookie", shown.getHeaders().getFirst("Set-Cookie").split(";", 2)[0])
                 .body(fields);
         assertThat(http.exchange(request, String.class).getStatusCode().isError())

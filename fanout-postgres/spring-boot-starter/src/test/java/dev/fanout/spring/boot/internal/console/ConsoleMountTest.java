@@ -154,7 +154,7 @@ class ConsoleMountTest {
                         send(as("olga", CONSOLE + "/child?name=shipping")).body())
                 .results()
                 .filter(each ->
-                        each.group(1).contains("requeue") && each.group().contains("né 1"))
+                        each.group(1).contains("requeue") && each.group(1).contains("n%C3%A9"))
                 .findFirst()
                 .orElseThrow();
         String action = HtmlUtils.htmlUnescape(form.group(1));
