@@ -99,7 +99,11 @@ class ConsoleConfigurationTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"dev/fanout/console/assets/console.css", "dev/fanout/console/templates/layout.html", "META-INF/resources/webjars/uplot/1.6.30/dist/uPlot.min.css"})
+            strings = {
+                "dev/fanout/console/assets/console.css",
+                "dev/fanout/console/templates/layout.html",
+                "META-INF/resources/webjars/uplot/1.6.30/dist/uPlot.min.css"
+            })
     void the_hints_cover_the_resources(String resource) {
         RuntimeHints hints = new RuntimeHints();
         new ConsoleRuntimeHints().registerHints(hints, null);
