@@ -119,8 +119,7 @@ class ConsoleMountTest {
                         "server.port=0",
                         "server.servlet.context-path=/shop",
                         "server.forward-headers-strategy=framework",
-                        // Boot 4.2 has new keys, and ignores the prefix by default.
-                        "server.request.header.forwarded.strategy=framework",
+                        // Boot 4.2 ignores the prefix by default.
                         "server.request.header.forwarded.use-prefix=true",
                         "fanout.streams.orders.entities=order",
                         "fanout.console.enabled=true",
