@@ -21,6 +21,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Requests rebuilds from an engine without declarations. */
@@ -34,6 +35,11 @@ class RequestedRebuildTest {
 
     RequestedRebuildTest(TestDatabase database) {
         this.database = database;
+    }
+
+    @BeforeEach
+    void resetDatabase() {
+        database.reset();
     }
 
     @Test
