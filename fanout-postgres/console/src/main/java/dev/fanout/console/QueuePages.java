@@ -113,7 +113,8 @@ final class QueuePages {
         Queue.Depth depth = row.depth();
         String label = Formats.label(row.state());
         Badge badge = switch (row.state()) {
-            case FLOWING -> depth.dead() > 0 ? Badge.warn("Dead items") : Badge.ok(label);
+            case FLOWING ->
+                depth.dead() > 0 ? Badge.warn("Dead items") : Badge.ok(depth.items() > 0 ? "Waiting" : "Empty");
             case CATCHING_UP -> Badge.info(label);
             case SATURATED, PARKED -> Badge.warn(label);
             case FAILING -> Badge.bad(label);
