@@ -25,8 +25,12 @@ final class TableBackup {
     void restore() {
         StringBuilder sql = new StringBuilder("set session_replication_role = replica;");
         for (String table : tables) {
-            sql.append("delete from fanout.%1$s; insert into fanout.%1$s overriding system value table backup.%1$s;"
-                    .formatted(table));
+            String columns = database.text("""
+                    select string_agg(quote_ident(column_name), ', ') from information_schema.columns
+                     where table_schema = 'fanout' and table_name = ? and is_generated = 'NEVER'""", table);
+            sql.append(
+                    "delete from fanout.%1$s; insert into fanout.%1$s (%2$s) overriding system value select %2$s from backup.%1$s;"
+                            .formatted(table, columns));
         }
         database.execute(sql + String.join("", sequences));
     }
