@@ -21,6 +21,7 @@ open module dev.fanout.postgres {
     exports dev.fanout.postgres.internal.append;
     exports dev.fanout.postgres.internal.cluster;
     exports dev.fanout.postgres.internal.cursor;
+    exports dev.fanout.postgres.internal.doctor;
     exports dev.fanout.postgres.internal.erasure;
     exports dev.fanout.postgres.internal.jdbc;
     exports dev.fanout.postgres.internal.log;
