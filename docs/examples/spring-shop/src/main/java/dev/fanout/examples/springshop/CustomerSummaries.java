@@ -3,6 +3,7 @@ package dev.fanout.examples.springshop;
 
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.OnReset;
 import java.math.BigDecimal;
 import java.util.Optional;
 import org.springframework.jdbc.core.simple.JdbcClient;
@@ -36,6 +37,12 @@ class CustomerSummaries {
         jdbc.sql("update customer_summary set unpaid = unpaid - :total where customer = :customer")
                 .paramSource(order)
                 .update();
+    }
+
+    /** Called before a rebuild replays the history. */
+    @OnReset
+    void reset() {
+        jdbc.sql("delete from customer_summary").update();
     }
 
     Optional<Summary> find(String customer) {

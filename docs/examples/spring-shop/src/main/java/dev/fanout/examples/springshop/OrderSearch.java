@@ -3,6 +3,7 @@ package dev.fanout.examples.springshop;
 
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.OnReset;
 import jakarta.annotation.PreDestroy;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,6 +48,12 @@ class OrderSearch {
                 new Term("id", id),
                 List.of(new StringField("id", id, Store.YES), new TextField("product", order.product(), Store.YES)));
         // fanout may checkpoint the event as soon as this method returns, so the write must be durable by then.
+        index.commit();
+    }
+
+    @OnReset
+    void reset() throws IOException {
+        index.deleteAll();
         index.commit();
     }
 

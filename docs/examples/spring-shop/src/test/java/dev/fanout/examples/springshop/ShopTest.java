@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.fanout.Fanout;
+import dev.fanout.Rebuild;
 import dev.fanout.examples.springshop.CustomerSummaries.Summary;
 import dev.fanout.examples.springshop.Invoices.Invoice;
 import dev.fanout.examples.springshop.OrderSearch.Hit;
@@ -15,6 +17,7 @@ import dev.fanout.testkit.spring.FanoutTester;
 import java.math.BigDecimal;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -72,6 +75,23 @@ class ShopTest {
         assertThat(http.getForObject("/search?q=KETTLE copper", Hit[].class))
                 .containsExactly(new Hit(kettle, "Large copper kettle"));
         assertThat(http.getForObject("/search?q=", Hit[].class)).isEmpty();
+    }
+
+    @Test
+    void a_rebuild_restores_the_read_model_and_the_index(@Autowired Fanout<?> engine) {
+        long vase = place("barbara", "Vase", "12.00");
+        fanout.awaitCaughtUp();
+
+        for (String child : List.of("customer-summaries", "order-search")) {
+            engine.rebuilds().start(child);
+            assertThat(engine.rebuilds().await(child, Duration.ofSeconds(60), progress -> {}))
+                    .map(Rebuild::state)
+                    .contains(Rebuild.State.DONE);
+        }
+
+        assertThat(http.getForObject("/customers/barbara", Summary.class))
+                .isEqualTo(new Summary("barbara", 1, new BigDecimal("12.00")));
+        assertThat(http.getForObject("/search?q=vase", Hit[].class)).containsExactly(new Hit(vase, "Vase"));
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.Environment;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.util.FileSystemUtils;
 
@@ -47,6 +48,9 @@ public final class DemoLauncher {
             # Health, and the lag of each projection
             curl -w '\\n' URL/actuator/health
             curl -w '\\n' URL/actuator/fanout
+
+            # To connect the command line (docs/cli.md)
+            export DATABASE_URL='DATABASE_ADDRESS'
             """;
 
     private DemoLauncher() {}
@@ -66,8 +70,12 @@ public final class DemoLauncher {
         shop.addInitializers((ConfigurableApplicationContext context) -> context.getEnvironment()
                 .getPropertySources()
                 .addFirst(new MapPropertySource("demo", properties(startPostgres(), index))));
-        String port = shop.run(args).getEnvironment().getRequiredProperty("local.server.port");
-        System.out.println(INSTRUCTIONS.replace("URL", "http://" + HOST + ":" + port));
+        Environment started = shop.run(args).getEnvironment();
+        String address = "http://" + HOST + ":" + started.getRequiredProperty("local.server.port");
+        String jdbcUrl = started.getRequiredProperty("spring.datasource.url");
+        String database = jdbcUrl + (jdbcUrl.contains("?") ? "&" : "?") + "user="
+                + started.getRequiredProperty("spring.datasource.username");
+        System.out.println(INSTRUCTIONS.replace("URL/", address + "/").replace("DATABASE_ADDRESS", database));
     }
 
     private static EmbeddedPostgres startPostgres() {
