@@ -287,7 +287,7 @@ public final class DefaultChildren<T> implements Children<T> {
                         all,
                         DeclarationChanges.currentName(child, all)
                                 .map(current -> "any more: it was renamed to '" + current + "'")
-                                .orElse("in the store: check the name")));
+                                .orElse("in the database: check the name")));
     }
 
     private void declared(String child) {

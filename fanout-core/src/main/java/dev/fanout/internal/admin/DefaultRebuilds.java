@@ -193,7 +193,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
             throw new UnknownChildException(
                     child,
                     all.stream().map(stored -> stored.attachment().child()).toList(),
-                    "in the store: check the name");
+                    "in the database: check the name");
         }
         return store.history();
     }

@@ -57,9 +57,10 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
         if (form == Form.IN_PLACE && !effects && !empties) {
             throw refused(
                     spec,
-                    "its projection does not implement reset(), which is usual if its effects can't be undone:"
-                            + " override reset(), also in what open(..) of Generations returns, or pass SIDE_EFFECTS to repeat"
-                            + " all effects");
+                    "its projection does not implement reset(), so its store cannot be emptied: implement reset() (@OnReset"
+                            + " in Spring; with Generations, on the projection that open(..) returns). The option"
+                            + " SIDE_EFFECTS skips this check, but then applies every event again on top of the existing"
+                            + " data, which doubles counters and repeats emails");
         }
         UpstreamChain upstreamChain = UpstreamChain.requireComplete(spec, engineConfig, childRegistry, layout);
         Instant pruned = layout.stream(upstreamChain.root())

@@ -5,6 +5,7 @@ import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -41,9 +42,20 @@ record ChildStatus(Inspector.Child child, List<Status.Child> partitions) {
                         .orElse(Status.State.OK));
     }
 
-    Optional<Status.Failure> lastFailure() {
+    private Optional<Status.Failure> lastFailure() {
         return partitions.stream()
                 .flatMap(partition -> partition.failure().stream())
+                .max(Comparator.comparing(Status.Failure::at));
+    }
+
+    /** Returns the last failure that is newer than its partition's backlog. An older one cannot explain the backlog. */
+    Optional<Status.Failure> currentFailure() {
+        Instant now = Instant.now();
+        return partitions.stream()
+                .filter(partition -> partition.lag().events() > 0)
+                .flatMap(partition -> partition.failure().stream()
+                        .filter(failure ->
+                                failure.at().isAfter(now.minus(partition.lag().age()))))
                 .max(Comparator.comparing(Status.Failure::at));
     }
 

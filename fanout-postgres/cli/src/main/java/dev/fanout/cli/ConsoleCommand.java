@@ -4,6 +4,7 @@ package dev.fanout.cli;
 import dev.fanout.console.Console;
 import dev.fanout.console.ConsoleServer;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -30,13 +31,15 @@ final class ConsoleCommand implements Action {
                 .writable(writable)
                 .showPayloads(showPayloads)
                 .build();
-        try (ConsoleServer server =
-                ConsoleServer.start(console, port, session.environment().get("FANOUT_CONSOLE_TOKEN"))) {
+        String token = session.environment().get("FANOUT_CONSOLE_TOKEN");
+        try (ConsoleServer server = ConsoleServer.start(console, port, token)) {
+            // A configured token outlives the process, so it must not reach a service's log.
+            URI login = token == null ? server.loginUri() : server.loginUri().resolve("login?token=TOKEN");
             session.output()
                     .result(
                             Json.object(
                                     "url",
-                                    server.loginUri(),
+                                    login,
                                     "port",
                                     server.port(),
                                     "writable",
@@ -44,7 +47,7 @@ final class ConsoleCommand implements Action {
                                     "showPayloads",
                                     showPayloads),
                             "The " + (writable ? "writable" : "read-only") + " console runs until Ctrl-C. Open:",
-                            server.loginUri().toString());
+                            login + (token == null ? "" : " (replace TOKEN with the value of FANOUT_CONSOLE_TOKEN)"));
             while (Durations.pause(Durations.UNLIMITED)) {
                 // The server's own threads handle the requests.
             }

@@ -78,7 +78,8 @@ final class ParkedCommands {
                         entities == 0
                                 ? "No parked entity of " + child + " matches."
                                 : "Requested the " + action + " of " + Text.entities(entities) + ". The node that runs "
-                                        + child + " executes it: " + session.command("status"));
+                                        + child + " executes it. Check the result with: "
+                                        + session.command("parked list", child));
         return Exit.OK;
     }
 
@@ -175,7 +176,8 @@ final class ParkedCommands {
         }
 
         private void describe(Session session, String name, Children.ParkedPage page, List<String> lines) {
-            Table table = new Table("TENANT", "TYPE", "ID", "VERSION", "EVENTS", "PARKED AT", "CAUSE");
+            Table table = new Table(
+                    "TENANT", "TYPE", "ID", "VERSION", "EVENTS", "PARKED AT", "ATTEMPTS", "LAST TRIED", "CAUSE");
             for (ParkedEntity parked : page.entities()) {
                 EntityRef entity = parked.entity();
                 table.add(
@@ -185,6 +187,8 @@ final class ParkedCommands {
                         parked.version(),
                         parked.waiting(),
                         parked.parkedAt(),
+                        parked.attempts(),
+                        parked.lastTriedAt(),
                         Text.shorten(parked.cause(), 80));
             }
             lines.add("");

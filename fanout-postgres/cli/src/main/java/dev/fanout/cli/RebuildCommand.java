@@ -3,10 +3,12 @@ package dev.fanout.cli;
 
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
+import dev.fanout.StartRefusedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -29,7 +31,10 @@ final class RebuildCommand implements Action {
     @Option(names = "--drill", description = "Fill a new generation, compare it with the current one, and drop it.")
     boolean drill;
 
-    @Option(names = "--side-effects", description = "Repeat irreversible side effects, such as sending mail.")
+    @Option(
+            names = "--side-effects",
+            description = "Repeat irreversible side effects, such as sending mail. A projection without reset() is not"
+                    + " emptied, and applies every event a second time.")
     boolean sideEffects;
 
     @Option(names = "--incomplete", description = "Rebuild although part of the history was pruned.")
@@ -84,6 +89,9 @@ final class RebuildCommand implements Action {
         List<String> effects = new ArrayList<>();
         if (beside || drill) {
             options.add(beside ? Rebuilds.Option.BESIDE : Rebuilds.Option.DRILL);
+        } else if (sideEffects) {
+            effects.add("empty the store of " + child + " only if its projection implements reset(), otherwise apply"
+                    + " every event again on top of the existing data");
         } else {
             effects.add("empty the store of " + child + ", which is then incomplete until the rebuild ends");
         }
@@ -98,7 +106,21 @@ final class RebuildCommand implements Action {
         if (!effects.isEmpty()) {
             confirmation.require(session, String.join(", and ", effects));
         }
-        return rebuilds.request(child, startTimeout, options.toArray(Rebuilds.Option[]::new));
+        try {
+            return rebuilds.request(child, startTimeout, options.toArray(Rebuilds.Option[]::new));
+        } catch (StartRefusedException refused) {
+            throw new CommandFailure(Exit.FAILED, withFlags(String.valueOf(refused.getMessage())), "", refused);
+        }
+    }
+
+    /** Replaces the Java constants in a node's message with this command's options. */
+    private static String withFlags(String message) {
+        String result = message;
+        for (Rebuilds.Option option : Rebuilds.Option.values()) {
+            String flag = "--" + option.name().toLowerCase(Locale.ROOT).replace('_', '-');
+            result = result.replaceAll("(?<= )" + option.name() + "\\b", flag);
+        }
+        return result;
     }
 
     private Exit cancel(Session session, Rebuilds<?> rebuilds) {

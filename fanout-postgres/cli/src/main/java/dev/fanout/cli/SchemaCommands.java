@@ -11,11 +11,11 @@ final class SchemaCommands {
 
     private SchemaCommands() {}
 
-    private static Exit current(Session session) {
+    private static Exit current(Session session, String state) {
         session.output()
                 .result(
                         Json.object("schema", session.schema(), "current", true),
-                        "OK: " + session.target() + " matches this release");
+                        "OK: " + session.target() + " " + state);
         return Exit.OK;
     }
 
@@ -24,7 +24,7 @@ final class SchemaCommands {
         @Override
         public Exit run(Session session) {
             session.migrate();
-            return current(session);
+            return current(session, "is migrated to this release");
         }
     }
 
@@ -33,7 +33,7 @@ final class SchemaCommands {
         @Override
         public Exit run(Session session) {
             session.fanout().children().list();
-            return current(session);
+            return current(session, "matches this release");
         }
     }
 

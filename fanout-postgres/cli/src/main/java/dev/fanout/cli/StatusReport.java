@@ -6,6 +6,7 @@ import dev.fanout.Inspector;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.UnknownChildException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,6 +19,9 @@ import java.util.stream.Collectors;
 final class StatusReport {
 
     private record Problem(Exit severity, String kind, String subject, String summary, String cause, String next) {}
+
+    /** A relay that has not polled for this long is not merely slow. */
+    private static final Duration SILENT_AFTER = Duration.ofSeconds(10);
 
     private final Session session;
     private final Status status;
@@ -71,7 +75,10 @@ final class StatusReport {
                 "lane/" + lane.lane(),
                 "lane " + lane.lane() + " is " + kind + backlog(lag),
                 lane.silence()
-                        .map(silence -> "the relay last polled " + Durations.format(silence) + " ago")
+                        .map(silence -> (silence.compareTo(SILENT_AFTER) > 0
+                                        ? "the relay's node is dead, frozen or cut off from the database; it"
+                                        : "the relay")
+                                + " last polled " + Durations.format(silence) + " ago")
                         .orElse("no node runs the relay"),
                 topology.nodes().isEmpty() ? "start the application" : session.command("doctor")));
     }
@@ -99,18 +106,24 @@ final class StatusReport {
                     "no running node declares this child",
                     "start a node that declares it; if it is obsolete: " + session.command("detach", name)));
         } else if (lag.state() != Status.State.OK) {
-            Optional<Status.Failure> failure = child.lastFailure();
+            Optional<Status.Failure> failure = child.currentFailure();
             problems.add(new Problem(
                     severity(lag),
                     kind,
                     name,
                     summary,
                     failure.map(last -> last.cause() + " (last error, at " + Text.time(last.at()) + ")")
-                            .orElse("no error is recorded; its node may be slow, blocked or dead"),
+                            .orElse("no delivery has failed; " + suspect(child)),
                     failure.isPresent()
                             ? "fix the cause; delivery resumes by itself: " + session.command("watch")
                             : session.command("doctor")));
         }
+    }
+
+    private static String suspect(ChildStatus child) {
+        return child.owners().isEmpty()
+                ? "no node has taken the child, so the nodes that declare it may be dead or frozen"
+                : "node " + String.join(", ", child.owners()) + " may be slow, blocked or dead";
     }
 
     /** The generation of a blue/green rebuild is named {@code <child>@<generation>}, and runs where its child runs. */
@@ -202,8 +215,7 @@ final class StatusReport {
                     child.sum(Status.Child::applied),
                     child.sum(Status.Child::parked),
                     child.owners().isEmpty() ? "-" : String.join(",", child.owners()),
-                    child.lastFailure()
-                            .filter(failure -> lag.events() > 0)
+                    child.currentFailure()
                             .map(failure -> Text.time(failure.at()) + " " + Text.shorten(failure.cause(), 80))
                             .orElse(""));
         }

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A running application with the stream {@code assets}, the projection {@code search} and the queue {@code hooks}. */
@@ -31,6 +32,9 @@ final class Application implements AutoCloseable, Projection {
     final List<Event> applied = new CopyOnWriteArrayList<>();
     final AtomicInteger resets = new AtomicInteger();
     final Fanout<Connection> fanout;
+
+    /** Deliveries wait until it opens. */
+    volatile CountDownLatch gate = new CountDownLatch(0);
 
     Application(TestDatabase database) {
         database.reset();
@@ -55,7 +59,8 @@ final class Application implements AutoCloseable, Projection {
     }
 
     @Override
-    public Outcome apply(Event event) {
+    public Outcome apply(Event event) throws InterruptedException {
+        gate.await();
         String cause = causesById.get(event.entity().id());
         if (cause != null) {
             return Outcome.park(cause);

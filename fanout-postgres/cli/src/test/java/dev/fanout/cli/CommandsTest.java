@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -390,13 +391,43 @@ class CommandsTest {
 
     @Test
     @Tag("long")
+    void an_error_from_before_the_backlog_is_not_reported_as_its_cause() throws Exception {
+        app.park(A, "old error");
+        // A node stores a failure shortly after it happens, with the time of storing.
+        eventually(() -> run("status --json").out().contains("\"lastError\":{"));
+        app.causesById.clear();
+        app.fanout.children().requeue("search");
+        eventually(() -> app.fanout.children().parked("search").isEmpty());
+
+        CountDownLatch blocked = new CountDownLatch(1);
+        app.gate = blocked;
+        try {
+            app.append(A);
+            eventually(() -> app.fanout.status().waiting() == 0);
+
+            assertThat(run("status --late 1ms").exits(2).out())
+                    .contains("search is stuck", "no delivery has failed; node node-a")
+                    .doesNotContain("old error");
+        } finally {
+            blocked.countDown();
+        }
+    }
+
+    @Test
+    void repeating_side_effects_warns_about_a_projection_that_cannot_be_emptied() {
+        assertThat(run("rebuild search --side-effects").exits(5).err()).contains("on top of the existing data");
+    }
+
+    @Test
+    @Tag("long")
     void console_requires_the_token_from_the_environment() throws Exception {
         environment.put("FANOUT_CONSOLE_TOKEN", "configured-token");
         try (Background console = new Background("console --json")) {
             JsonNode started = console.awaitLines(1).get(0);
             URI login = URI.create(started.path("url").asString());
 
-            assertThat(login).hasHost("127.0.0.1").hasParameter("token", "configured-token");
+            assertThat(login).hasHost("127.0.0.1").hasPath("/login");
+            assertThat(console.out.toString(UTF_8)).doesNotContain("configured-token");
             assertThat(get(login.resolve("/"), "wrong")).isEqualTo(401);
             assertThat(get(login.resolve("/"), "configured-token")).isEqualTo(200);
             assertThat(run("console --port " + login.getPort()).exits(4).err()).contains("choose another port");
