@@ -27,6 +27,9 @@
     <module>fanout-core/micrometer</module>
     <module>fanout-postgres/console</module>
     <module>fanout-postgres/cli</module>
+    <module>fanout-core/sinks/kafka</module>
+    <module>fanout-core/sinks/opensearch</module>
+    <module>fanout-core/sinks/redis</module>
     <module>fanout-postgres/spring-boot-starter</module>
     <module>fanout-testkit/spring-boot</module>
     <module>fanout-testkit/benchmarks</module>
@@ -142,6 +145,21 @@
       <dependency>
         <groupId>dev.fanout</groupId>
         <artifactId>fanout-console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
+        <artifactId>fanout-kafka</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
+        <artifactId>fanout-opensearch</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
+        <artifactId>fanout-redis</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -28,6 +28,9 @@ class SnippetsTest {
             "docs/examples/spring-shop/src",
             "fanout-core/micrometer/src/test",
             "fanout-postgres/console/src/test",
+            "fanout-core/sinks/kafka/src/test",
+            "fanout-core/sinks/opensearch/src/test",
+            "fanout-core/sinks/redis/src/test",
             "fanout-postgres/spring-boot-starter/src/test",
             "fanout-testkit/spring-boot/src/test");
     private static final String IMPORTS = "<!-- imports -->";
