@@ -279,6 +279,10 @@ final class ConsumerWorker implements Worker {
             return new Settlement(FailureVerdict.UNDECIDED, failureBackoff.delay(item.attempt()), "");
         }
         String cause = DeliveryResult.describe(outcome);
+        if (DeliveryResult.isOutage(outcome)) {
+            starvation.failed(cause);
+            return new Settlement(FailureVerdict.UNDECIDED, failureBackoff.delay(item.attempt()), cause);
+        }
         FailureVerdict verdict = failureClassifier.failed(item, outcome);
         if (verdict != FailureVerdict.POISON) {
             untriedItemProbe.failed(item);

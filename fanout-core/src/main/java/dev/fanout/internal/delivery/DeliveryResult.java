@@ -2,6 +2,7 @@
 package dev.fanout.internal.delivery;
 
 import dev.fanout.Event;
+import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.Throwables;
 import java.time.Duration;
@@ -61,7 +62,14 @@ public record DeliveryResult(List<Outcome> outcomes, boolean failedAsWhole) {
 
     /** Returns whether an outcome pauses the whole partition, without counting an attempt against the event. */
     public static boolean pausesPartition(@Nullable Outcome failedOutcome) {
-        return failedOutcome instanceof Outcome.Retry || failedOutcome instanceof Outcome.Unknown;
+        return failedOutcome instanceof Outcome.Retry
+                || failedOutcome instanceof Outcome.Unknown
+                || isOutage(failedOutcome);
+    }
+
+    /** Returns whether the application has declared a failure to be an outage of its target. */
+    public static boolean isOutage(@Nullable Outcome failedOutcome) {
+        return failedOutcome instanceof Outcome.Failed failed && failed.cause() instanceof OutageException;
     }
 
     /** Returns the pause that a projection requested, but at least 10 ms. */
