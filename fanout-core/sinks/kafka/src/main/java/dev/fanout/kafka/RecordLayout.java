@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.kafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.kafka.KafkaSink.Encoding;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts events to records. {@link KafkaRecords} does the reverse.
+ *
+ * @param topic the topic's name, which may hold placeholders
+ * @param source the CloudEvents source
+ * @param debeziumKey the key's encoding in the Debezium layout, or null for the default layout
+ * @param valueEncoding the value's encoding
+ * @param nullValues whether a tombstone without a payload has a null value
+ * @param typeHeader an additional header for the event type, if any
+ */
+record RecordLayout(
+        String topic,
+        String source,
+        @Nullable Encoding debeziumKey,
+        Encoding valueEncoding,
+        boolean nullValues,
+        @Nullable String typeHeader) {
+
+    private static final int MAX_TOPIC_LENGTH = 249;
+    private static final List<String> TRACE_HEADERS = List.of("traceparent", "tracestate");
+
+    static final String TOPIC_RULE = "a topic's name has 1 to 249 ASCII letters, digits, '.', '_' or '-'";
+
+    static String topicOf(String template, EntityRef entity) {
+        if (template.indexOf('{') < 0) {
+            return template;
+        }
+        // A tenant that holds the text of a placeholder must not be expanded again.
+        return template.replace("{tenant}", entity.tenant().replace('{', '?')).replace("{type}", entity.type());
+    }
+
+    static boolean isValidTopic(String name) {
+        for (int i = 0; i < name.length(); i++) {
+            char c = name.charAt(i);
+            if (c > 'z' || !(Character.isLetterOrDigit(c) || c == '.' || c == '_' || c == '-')) {
+                return false;
+            }
+        }
+        return !name.isEmpty() && name.length() <= MAX_TOPIC_LENGTH && !name.equals(".") && !name.equals("..");
+    }
+
+    /** Leaves the timestamp to the producer: with the event's time, retention could delete a replay at once. */
+    ProducerRecord<byte[], byte[]> encode(Event event) {
+        EntityRef entity = event.entity();
+        byte[] key = debeziumKey == null ? KafkaRecords.key(entity).getBytes(UTF_8) : bytes(entity.id(), debeziumKey);
+        byte[] value = value(event);
+        return new ProducerRecord<>(topicOf(topic, entity), null, key, value, headers(event, value != null));
+    }
+
+    private byte @Nullable [] value(Event event) {
+        String json = event.payload().json();
+        if (json.equals("null")) {
+            return event.deleted() && nullValues ? null : json.getBytes(UTF_8);
+        }
+        return bytes(json, valueEncoding);
+    }
+
+    private List<Header> headers(Event event, boolean hasValue) {
+        List<Header> headers = new ArrayList<>(16);
+        String id = event.id().toString();
+        if (debeziumKey != null) {
+            add(headers, HeaderNames.DEBEZIUM_ID, id);
+        }
+        add(headers, HeaderNames.SPEC_VERSION, "1.0");
+        add(headers, HeaderNames.ID, id);
+        add(headers, HeaderNames.SOURCE, source);
+        add(headers, HeaderNames.TYPE, event.type());
+        add(headers, HeaderNames.TIME, event.occurredAt().toString());
+        add(headers, HeaderNames.SUBJECT, event.entity().id());
+        add(headers, HeaderNames.TENANT, event.entity().tenant());
+        add(headers, HeaderNames.ENTITY_TYPE, event.entity().type());
+        add(headers, HeaderNames.VERSION, Long.toString(event.version()));
+        add(headers, HeaderNames.GATE_VERSION, Long.toString(event.gateVersion()));
+        if (event.tenantSequence() != 0) {
+            add(headers, HeaderNames.TENANT_SEQUENCE, Long.toString(event.tenantSequence()));
+        }
+        if (hasValue) {
+            add(headers, HeaderNames.CONTENT_TYPE, "application/json");
+        }
+        addFlag(headers, HeaderNames.DELETED, event.deleted());
+        addFlag(headers, HeaderNames.REPLAYED, event.replayed());
+        addFlag(headers, HeaderNames.QUOTED, valueEncoding == Encoding.JSON_STRING);
+        if (typeHeader != null) {
+            add(headers, typeHeader, event.type());
+            add(headers, HeaderNames.TYPE_HEADER, typeHeader);
+        }
+        event.headers().forEach((name, value) -> {
+            add(headers, HeaderNames.escape(name, typeHeader), value);
+            if (TRACE_HEADERS.contains(name)) {
+                add(headers, "ce_" + name, value);
+            }
+        });
+        return headers;
+    }
+
+    private static void add(List<Header> headers, String name, String value) {
+        headers.add(new RecordHeader(name, value.getBytes(UTF_8)));
+    }
+
+    private static void addFlag(List<Header> headers, String name, boolean set) {
+        if (set) {
+            add(headers, name, "true");
+        }
+    }
+
+    private static byte[] bytes(String text, Encoding encoding) {
+        return (encoding == Encoding.JSON_STRING ? quoted(text) : text).getBytes(UTF_8);
+    }
+
+    /** Escapes as Kafka Connect's JsonConverter does, because a key's bytes select its partition. */
+    private static String quoted(String text) {
+        StringBuilder out = new StringBuilder(text.length() + 16).append('"');
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            int shortForm = "\"\\\b\f\n\r\t".indexOf(c);
+            if (shortForm >= 0) {
+                out.append('\\').append("\"\\bfnrt".charAt(shortForm));
+            } else if (c < ' ' || Character.isSurrogate(c)) {
+                out.append("\\u").append(HexFormat.of().withUpperCase().toHexDigits(c));
+            } else {
+                out.append(c);
+            }
+        }
+        return out.append('"').toString();
+    }
+}
