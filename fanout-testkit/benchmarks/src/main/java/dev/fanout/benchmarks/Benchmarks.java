@@ -16,6 +16,7 @@ public final class Benchmarks {
             new LatencyFigure(),
             new DrainFigure(),
             new SustainedFigure(),
+            new CapacityFigure(),
             new IdleFigure(),
             new ManyChildrenFigure(),
             new MatchFigure(),

@@ -48,6 +48,7 @@ class BenchmarksTest {
                         "drain.snapshot",
                         "sustained.ratio",
                         "sustained.lag",
+                        "capacity.lanes.events",
                         "idle.statements",
                         "children.100",
                         "fanout.cost",
