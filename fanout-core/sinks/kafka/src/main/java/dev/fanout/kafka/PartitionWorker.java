@@ -1,0 +1,440 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.kafka;
+
+import dev.fanout.CodecException;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.FanoutException;
+import dev.fanout.OutageException;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.Settings;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies the records of one partition in order, on its own thread. A record leaves the buffer, and {@link #finished()}
+ * passes it, only after the projection or the dead-letter topic has acknowledged it.
+ *
+ * <p>An unspecific failure can mean a poison event or an outage. Before it dead-letters such an event, the worker probes
+ * the store with a later event of another entity, and then tries the failing event once more.
+ */
+final class PartitionWorker {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaProjectionRunner.class);
+    private static final Duration SHORTEST_RETRY = Duration.ofMillis(10);
+    private static final Duration INTERRUPT_GRACE = Duration.ofSeconds(1);
+
+    /** What the workers of a runner share. */
+    record Context(
+            String group,
+            Callable<Projection> projection,
+            Function<ConsumerRecord<byte[], byte[]>, Event> decoder,
+            Settings settings,
+            @Nullable DeadLetters deadLetters) {
+
+        Duration backoff(int failures) {
+            Duration doubled = settings.retryBackoff().multipliedBy(1L << Math.min(Math.max(failures - 1, 0), 30));
+            return doubled.compareTo(settings.retryBackoffCap()) < 0 ? doubled : settings.retryBackoffCap();
+        }
+    }
+
+    /** A buffered record. Only the worker's thread uses the mutable fields. */
+    private static final class Entry {
+        final ConsumerRecord<byte[], byte[]> record;
+        final int bytes;
+        boolean done;
+        /** All unsuccessful attempts, for the backoff. */
+        int attempts;
+        /** The attempts that failed without a sign of an outage. */
+        int failures;
+
+        Entry(ConsumerRecord<byte[], byte[]> record) {
+            this.record = record;
+            bytes = Math.max(record.serializedValueSize(), 0);
+        }
+    }
+
+    private final TopicPartition partition;
+    private final Context context;
+    private final Settings settings;
+    private final Thread thread;
+
+    // Guarded by this.
+    private final Deque<Entry> buffer = new ArrayDeque<>();
+    private long bufferedBytes;
+    private boolean stopped;
+    private boolean calling;
+    private boolean overdue;
+    private long callStartNanos;
+
+    private int batchLimit;
+    private String loggedState = "";
+    private volatile @Nullable OffsetAndMetadata finished;
+    private volatile @Nullable String problem;
+
+    private PartitionWorker(TopicPartition partition, Context context) {
+        this.partition = partition;
+        this.context = context;
+        settings = context.settings();
+        batchLimit = settings.slabRecords();
+        thread = new Thread(this::run, "fanout-kafka-" + context.group() + "-" + partition);
+        thread.setDaemon(true);
+    }
+
+    static PartitionWorker start(TopicPartition partition, Context context) {
+        PartitionWorker worker = new PartitionWorker(partition, context);
+        worker.thread.start();
+        return worker;
+    }
+
+    synchronized void add(List<ConsumerRecord<byte[], byte[]>> records) {
+        for (ConsumerRecord<byte[], byte[]> record : records) {
+            Entry entry = new Entry(record);
+            buffer.add(entry);
+            bufferedBytes += entry.bytes;
+        }
+        notifyAll();
+    }
+
+    /** Whether the buffer holds two batches: the running one and the next. */
+    synchronized boolean isFull() {
+        return buffer.size() >= 2L * settings.slabRecords()
+                || (buffer.size() > 1 && bufferedBytes >= 2L * settings.slabBytes());
+    }
+
+    /** The offset to commit, or null before the first acknowledgement. */
+    @Nullable
+    OffsetAndMetadata finished() {
+        return finished;
+    }
+
+    @Nullable
+    String problem() {
+        return problem;
+    }
+
+    synchronized void interruptIfOverdue() {
+        if (calling
+                && !overdue
+                && System.nanoTime() - callStartNanos
+                        > settings.handlerTimeout().toNanos()) {
+            overdue = true;
+            problem = blockedAt(buffer.element()) + "the call has exceeded handlerTimeout (" + settings.handlerTimeout()
+                    + ") and was interrupted. Give the store's client a shorter timeout";
+            LOG.warn("{}", problem);
+            thread.interrupt();
+        }
+    }
+
+    /** Lets the running call finish, and starts no other. */
+    synchronized void stop() {
+        stopped = true;
+        notifyAll();
+    }
+
+    void awaitEnd(long deadlineNanos) {
+        try {
+            TimeUnit.NANOSECONDS.timedJoin(thread, deadlineNanos - System.nanoTime());
+            thread.interrupt();
+            thread.join(INTERRUPT_GRACE.toMillis());
+        } catch (InterruptedException e) {
+            thread.interrupt();
+            Thread.currentThread().interrupt();
+        }
+        if (thread.isAlive()) {
+            LOG.warn("The projection ignores an interrupt and is still running on thread {}", thread.getName());
+        }
+    }
+
+    private void run() {
+        for (List<Entry> batch = nextBatch(); !batch.isEmpty(); batch = nextBatch()) {
+            Duration delay;
+            try {
+                delay = deliver(batch);
+            } catch (Throwable failure) {
+                delay = block(batch.get(0), "the runner failed", failure);
+            }
+            if (removeDone() && delay.isZero()) {
+                unblock();
+            }
+            pause(delay);
+        }
+    }
+
+    /** Waits for records. Returns an empty list after {@link #stop()}. */
+    private synchronized List<Entry> nextBatch() {
+        while (buffer.isEmpty() && !stopped) {
+            awaitSignal(Long.MAX_VALUE);
+        }
+        List<Entry> batch = new ArrayList<>();
+        long bytes = 0;
+        for (Entry entry : buffer) {
+            bytes += entry.bytes;
+            if (stopped || batch.size() == batchLimit || (bytes > settings.slabBytes() && !batch.isEmpty())) {
+                break;
+            }
+            if (!entry.done) {
+                batch.add(entry);
+            }
+        }
+        return batch;
+    }
+
+    /** Delivers the batch up to its first undecodable record, and returns the delay before the next delivery. */
+    private Duration deliver(List<Entry> batch) {
+        List<Event> events = new ArrayList<>(batch.size());
+        for (Entry entry : batch) {
+            try {
+                events.add(context.decoder().apply(entry.record));
+            } catch (RuntimeException undecodable) {
+                if (events.isEmpty()) {
+                    return reject(entry, "the record cannot be decoded", undecodable);
+                }
+                break;
+            }
+        }
+        List<Outcome> outcomes;
+        try {
+            outcomes = call(events);
+        } catch (Throwable failure) {
+            // The exception names no event, so halve the batch until it does.
+            batchLimit = Math.max(1, events.size() / 2);
+            return events.size() > 1 && !Outages.isOutage(failure)
+                    ? Duration.ZERO
+                    : failed(batch.get(0), events.get(0), failure);
+        }
+        for (int i = 0; i < outcomes.size(); i++) {
+            if (!outcomes.get(i).acknowledged()) {
+                return unacknowledged(batch.get(i), events.get(i), outcomes.get(i), events.size() == 1);
+            }
+            batch.get(i).done = true;
+        }
+        batchLimit = (int) Math.min(settings.slabRecords(), 2L * batchLimit);
+        return Duration.ZERO;
+    }
+
+    private Duration unacknowledged(Entry entry, Event event, Outcome outcome, boolean alone) {
+        if (outcome instanceof Outcome.Retry retry) {
+            problem = blockedAt(entry) + "the projection asked for a retry after " + retry.after();
+            return retry.after().compareTo(SHORTEST_RETRY) < 0 ? SHORTEST_RETRY : retry.after();
+        }
+        if (outcome instanceof Outcome.Unknown unknown) {
+            return block(
+                    entry,
+                    "this release cannot handle " + describe(event) + "; deploy one that can",
+                    new FanoutException(unknown.why()));
+        }
+        if (outcome instanceof Outcome.Park park) {
+            return reject(entry, "the projection parked " + describe(event), new FanoutException(park.why()));
+        }
+        Throwable cause = ((Outcome.Failed) outcome).cause();
+        if (Outages.isOutage(cause)) {
+            return failed(entry, event, cause);
+        }
+        // A bulk write may report the failure of the whole request on its first event, so judge the event alone.
+        batchLimit = 1;
+        return alone ? failed(entry, event, cause) : block(entry, describe(event) + " failed", cause);
+    }
+
+    private Duration failed(Entry entry, Event event, Throwable cause) {
+        if (Outages.isOutage(cause)) {
+            return block(entry, "the store is unavailable", cause);
+        }
+        String reason = describe(event) + " failed";
+        if (cause instanceof CodecException) {
+            return reject(entry, reason, cause);
+        }
+        entry.failures++;
+        if (context.deadLetters() != null && entry.failures >= settings.attempts() && probe(event.entity())) {
+            // The probe may have been the first call after an outage.
+            Outcome again = callAlone(event);
+            if (again.acknowledged()) {
+                entry.done = true;
+                return Duration.ZERO;
+            }
+            if (again instanceof Outcome.Failed failed && !Outages.isOutage(failed.cause())) {
+                return reject(entry, reason, failed.cause());
+            }
+        }
+        return block(entry, reason, cause);
+    }
+
+    /** Delivers another entity's next event ahead of the failing one, and returns whether the store applied it. */
+    private boolean probe(EntityRef failingEntity) {
+        Set<EntityRef> seen = new HashSet<>(Set.of(failingEntity));
+        Entry chosen = null;
+        for (Entry entry : buffered()) {
+            try {
+                // Prefer the least tried event, because another poison event would never succeed.
+                if (!entry.done
+                        && seen.add(context.decoder().apply(entry.record).entity())
+                        && (chosen == null || entry.failures < chosen.failures)) {
+                    chosen = entry;
+                }
+            } catch (RuntimeException undecodable) {
+                LOG.debug("Not probing with the undecodable record at {}", position(entry));
+            }
+        }
+        if (chosen == null) {
+            return false;
+        }
+        Outcome outcome = callAlone(context.decoder().apply(chosen.record));
+        chosen.done = outcome.acknowledged();
+        chosen.failures++;
+        return outcome instanceof Outcome.Done;
+    }
+
+    /** Handles a record that a retry cannot help. */
+    private Duration reject(Entry entry, String reason, Throwable cause) {
+        DeadLetters deadLetters = context.deadLetters();
+        if (deadLetters == null) {
+            return block(entry, reason + "; fix the cause, or set a dead-letter topic", cause);
+        }
+        try {
+            deadLetters.send(entry.record, cause);
+        } catch (FanoutException notWritten) {
+            return block(entry, reason + ", and its dead letter was not written", notWritten);
+        }
+        entry.done = true;
+        LOG.warn(
+                "Group {} copied {} to the dead-letter topic {}: {}: {}",
+                context.group(),
+                position(entry),
+                deadLetters.topic(),
+                reason,
+                FanoutException.oneLine(cause.toString()));
+        return Duration.ZERO;
+    }
+
+    private Duration block(Entry entry, String reason, Throwable cause) {
+        problem = blockedAt(entry) + reason + ": " + FanoutException.oneLine(cause.toString());
+        String state = entry.record.offset() + reason;
+        if (!state.equals(loggedState)) {
+            loggedState = state;
+            LOG.warn("{}", problem, cause);
+        }
+        entry.attempts++;
+        return context.backoff(entry.attempts);
+    }
+
+    private void unblock() {
+        problem = null;
+        if (!loggedState.isEmpty()) {
+            loggedState = "";
+            LOG.info("Group {} continues in {}", context.group(), partition);
+        }
+    }
+
+    private Outcome callAlone(Event event) {
+        try {
+            return call(List.of(event)).get(0);
+        } catch (Throwable failure) {
+            return Outcome.failed(failure);
+        }
+    }
+
+    /** Returns at least one outcome. */
+    private List<Outcome> call(List<Event> events) throws Exception {
+        beginCall();
+        List<Outcome> outcomes;
+        try {
+            outcomes = context.projection().call().apply(List.copyOf(events));
+        } catch (Throwable failure) {
+            if (endCall()) {
+                throw interrupted(failure);
+            }
+            throw failure;
+        }
+        boolean interrupted = endCall();
+        if (outcomes == null
+                || outcomes.isEmpty()
+                || outcomes.size() > events.size()
+                || outcomes.stream().anyMatch(Objects::isNull)) {
+            throw new FanoutException("apply must return 1 to " + events.size() + " outcomes, none of them null");
+        }
+        return outcomes.stream()
+                .map(outcome -> interrupted && outcome instanceof Outcome.Failed failed
+                        ? Outcome.failed(interrupted(failed.cause()))
+                        : outcome)
+                .toList();
+    }
+
+    /** A failure that the runner may have caused is no evidence against the event. */
+    private static OutageException interrupted(Throwable failure) {
+        return new OutageException("The call exceeded handlerTimeout, or the partition was released", failure);
+    }
+
+    private synchronized void beginCall() {
+        calling = true;
+        overdue = false;
+        callStartNanos = System.nanoTime();
+    }
+
+    /** Returns whether the runner may have interrupted the call. */
+    private synchronized boolean endCall() {
+        calling = false;
+        Thread.interrupted();
+        return overdue || stopped;
+    }
+
+    private synchronized List<Entry> buffered() {
+        return stopped ? List.of() : List.copyOf(buffer);
+    }
+
+    /** Returns whether the offset advanced. */
+    private synchronized boolean removeDone() {
+        Entry last = null;
+        while (!buffer.isEmpty() && buffer.element().done) {
+            last = buffer.remove();
+            bufferedBytes -= last.bytes;
+        }
+        if (last != null) {
+            finished = new OffsetAndMetadata(last.record.offset() + 1, last.record.leaderEpoch(), "");
+        }
+        return last != null;
+    }
+
+    private synchronized void pause(Duration delay) {
+        long deadline = System.nanoTime() + delay.toNanos();
+        while (!stopped && deadline - System.nanoTime() > 0) {
+            awaitSignal(deadline - System.nanoTime());
+        }
+    }
+
+    private void awaitSignal(long nanos) {
+        try {
+            TimeUnit.NANOSECONDS.timedWait(this, nanos);
+        } catch (InterruptedException e) {
+            LOG.debug("{} continues after an interrupt; only stop() ends it", thread.getName());
+        }
+    }
+
+    private String blockedAt(Entry entry) {
+        return "Group " + context.group() + " is blocked at " + position(entry) + " and keeps trying: ";
+    }
+
+    private String position(Entry entry) {
+        return "topic " + partition.topic() + ", partition " + partition.partition() + ", offset "
+                + entry.record.offset();
+    }
+
+    private static String describe(Event event) {
+        return event.entity() + " version " + event.version();
+    }
+}

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.kafka;
+
+import dev.fanout.FanoutException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The only thread that uses the Kafka consumer. It passes records to one {@link PartitionWorker} per partition, pauses a
+ * partition whose buffer is full, and commits the offsets that the workers have finished.
+ *
+ * <p>It never calls the projection, so no outage or slow call can exceed {@code max.poll.interval.ms}. After an exception
+ * from the client, it replaces the consumer and resumes at the committed offsets.
+ */
+final class PollLoop implements ConsumerRebalanceListener {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaProjectionRunner.class);
+
+    private static final Duration POLL = Duration.ofMillis(100);
+    /** Used while a working partition is paused, to resume it before its buffer is empty. */
+    private static final Duration SHORT_POLL = Duration.ofMillis(5);
+
+    private static final Duration CALL_GRACE = Duration.ofSeconds(10);
+    private static final Duration BROKER_TIMEOUT = Duration.ofSeconds(5);
+
+    private final Supplier<Consumer<byte[], byte[]>> consumers;
+    private final List<String> topics;
+    private final PartitionWorker.Context context;
+    private final Thread thread;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final Map<TopicPartition, PartitionWorker> workers = new ConcurrentHashMap<>();
+    private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
+
+    private Consumer<byte[], byte[]> consumer;
+    private boolean committing;
+    private long nextCommitNanos = System.nanoTime();
+    private int failures;
+    private volatile @Nullable String consumerProblem;
+    private volatile @Nullable String commitProblem;
+
+    private PollLoop(
+            Supplier<Consumer<byte[], byte[]>> consumers, List<String> topics, PartitionWorker.Context context) {
+        this.consumers = consumers;
+        this.topics = topics;
+        this.context = context;
+        consumer = consumers.get();
+        thread = new Thread(this::run, "fanout-kafka-" + context.group());
+        thread.setDaemon(false); // A process that only consumes has no other thread to keep it alive.
+    }
+
+    /** Creates the first consumer on the calling thread, so that invalid properties fail the caller. */
+    static PollLoop start(
+            Supplier<Consumer<byte[], byte[]>> consumers, List<String> topics, PartitionWorker.Context context) {
+        PollLoop loop = new PollLoop(consumers, topics, context);
+        loop.thread.start();
+        return loop;
+    }
+
+    void stop() {
+        stopped.countDown();
+        try {
+            thread.join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    List<String> problems() {
+        List<@Nullable String> all = new ArrayList<>();
+        all.add(thread.isAlive() ? consumerProblem : "The consumer thread of group " + context.group() + " has ended");
+        all.add(commitProblem);
+        workers.values().forEach(worker -> all.add(worker.problem()));
+        List<String> problems = new ArrayList<>();
+        for (String problem : all) {
+            if (problem != null) {
+                problems.add(problem);
+            }
+        }
+        return List.copyOf(problems);
+    }
+
+    private void run() {
+        boolean replace = false;
+        do {
+            try {
+                if (replace) {
+                    consumer = consumers.get();
+                }
+                consume();
+            } catch (Throwable failure) {
+                report(failure);
+            }
+            closeConsumer();
+            replace = true;
+        } while (!awaitStop(context.backoff(failures)));
+        DeadLetters deadLetters = context.deadLetters();
+        if (deadLetters != null) {
+            deadLetters.close();
+        }
+    }
+
+    private void consume() {
+        committing = false;
+        consumer.subscribe(topics, this);
+        Duration timeout = POLL;
+        while (stopped.getCount() > 0) {
+            ConsumerRecords<byte[], byte[]> records = consumer.poll(timeout);
+            for (TopicPartition partition : records.partitions()) {
+                workers.computeIfAbsent(partition, key -> PartitionWorker.start(key, context))
+                        .add(records.records(partition));
+            }
+            if (failures > 0 && (!records.isEmpty() || isPositioned())) {
+                failures = 0;
+                consumerProblem = null;
+                LOG.info("The consumer of group {} works again", context.group());
+            }
+            workers.values().forEach(PartitionWorker::interruptIfOverdue);
+            timeout = pauseFullPartitions() ? SHORT_POLL : POLL;
+            commitInBackground();
+        }
+    }
+
+    /** Whether the consumer has joined the group and knows where to read, which shows a recovery on an idle topic. */
+    private boolean isPositioned() {
+        return consumer.groupMetadata().generationId() > 0
+                && consumer.assignment().stream()
+                        .allMatch(partition -> consumer.currentLag(partition).isPresent());
+    }
+
+    /** Returns whether a paused partition is making progress. */
+    private boolean pauseFullPartitions() {
+        List<TopicPartition> full = new ArrayList<>();
+        List<TopicPartition> free = new ArrayList<>();
+        workers.forEach((partition, worker) -> (worker.isFull() ? full : free).add(partition));
+        consumer.pause(full);
+        consumer.resume(free);
+        return workers.values().stream().anyMatch(worker -> worker.isFull() && worker.problem() == null);
+    }
+
+    private void commitInBackground() {
+        if (committing || System.nanoTime() - nextCommitNanos < 0) {
+            return;
+        }
+        Map<TopicPartition, OffsetAndMetadata> offsets = uncommitted(workers);
+        if (offsets.isEmpty()) {
+            commitProblem = null;
+            return;
+        }
+        committing = true;
+        consumer.commitAsync(offsets, (ignored, failure) -> {
+            committing = false;
+            nextCommitNanos = System.nanoTime() + POLL.toNanos();
+            if (failure == null) {
+                committed.putAll(offsets);
+                commitProblem = null;
+            } else if (commitProblem == null && !(failure instanceof RebalanceInProgressException)) {
+                commitProblem = "Group " + context.group() + " cannot commit its offsets and keeps trying: "
+                        + FanoutException.oneLine(failure.toString());
+                LOG.warn("{}", commitProblem);
+            }
+        });
+    }
+
+    private Map<TopicPartition, OffsetAndMetadata> uncommitted(Map<TopicPartition, PartitionWorker> of) {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        of.forEach((partition, worker) -> {
+            OffsetAndMetadata finished = worker.finished();
+            if (finished != null && !finished.equals(committed.get(partition))) {
+                offsets.put(partition, finished);
+            }
+        });
+        return offsets;
+    }
+
+    @Override
+    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+        partitions.forEach(committed::remove);
+    }
+
+    @Override
+    public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+        Map<TopicPartition, OffsetAndMetadata> offsets = uncommitted(stopWorkers(partitions));
+        try {
+            if (!offsets.isEmpty()) {
+                consumer.commitSync(offsets, BROKER_TIMEOUT);
+            }
+        } catch (KafkaException e) {
+            LOG.info(
+                    "Group {} could not commit {}, so the next owner repeats some events: {}",
+                    context.group(),
+                    offsets.keySet(),
+                    e.toString());
+        }
+    }
+
+    @Override
+    public void onPartitionsLost(Collection<TopicPartition> partitions) {
+        stopWorkers(partitions);
+    }
+
+    /** A call that outlasts the grace period can write after the next owner; the store's version check rejects that. */
+    private Map<TopicPartition, PartitionWorker> stopWorkers(Collection<TopicPartition> partitions) {
+        Map<TopicPartition, PartitionWorker> stopping = new HashMap<>(workers);
+        stopping.keySet().retainAll(partitions);
+        workers.keySet().removeAll(stopping.keySet());
+        stopping.values().forEach(PartitionWorker::stop);
+        long deadline = System.nanoTime() + CALL_GRACE.toNanos();
+        stopping.values().forEach(worker -> worker.awaitEnd(deadline));
+        return stopping;
+    }
+
+    // The replacement of close(Duration) does not exist in the 3.x clients, which Spring Boot 3 selects.
+    @SuppressWarnings("deprecation")
+    private void closeConsumer() {
+        Thread.interrupted();
+        try {
+            try {
+                onPartitionsRevoked(List.copyOf(workers.keySet()));
+            } finally {
+                consumer.close(BROKER_TIMEOUT);
+            }
+        } catch (RuntimeException e) {
+            LOG.warn("The consumer of group {} did not close cleanly", context.group(), e);
+        }
+    }
+
+    private void report(Throwable failure) {
+        failures++;
+        String problem = "The consumer of group " + context.group() + " failed and restarts: "
+                + FanoutException.oneLine(failure.toString());
+        if (!problem.equals(consumerProblem)) {
+            LOG.warn("{}", problem, failure);
+        }
+        consumerProblem = problem;
+    }
+
+    private boolean awaitStop(Duration time) {
+        try {
+            return stopped.await(time.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            return false; // Only stop() ends the loop.
+        }
+    }
+}
