@@ -79,6 +79,18 @@
       <artifactId>spring-context</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- The manual's Spring snippet needs only the starter's FanoutCustomizer. -->
+    <dependency>
+      <groupId>dev.fanout</groupId>
+      <artifactId>fanout-spring-boot-starter</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
   </dependencies>
 
   <build>

@@ -32,10 +32,11 @@ final class HeaderNames {
 
     private HeaderNames() {}
 
-    /** Ignores case, because CloudEvents readers do. */
+    /** Ignores case, where CloudEvents readers do. Dead-letter copies add the kafka_dlt headers. */
     static boolean isReserved(String name) {
         return name.regionMatches(true, 0, "ce_", 0, 3)
                 || name.startsWith("fanout_")
+                || name.startsWith("kafka_dlt-")
                 || name.equalsIgnoreCase(CONTENT_TYPE)
                 || name.equals(DEBEZIUM_ID);
     }

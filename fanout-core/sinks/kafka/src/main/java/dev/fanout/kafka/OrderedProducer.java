@@ -22,6 +22,7 @@ import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RecordBatchTooLargeException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
@@ -71,8 +72,12 @@ final class OrderedProducer {
                 Outcome outcome = await(send, deadline);
                 outcomes.add(outcome);
                 if (!outcome.acknowledged()) {
-                    break;
+                    return outcomes;
                 }
+            }
+            if (outcomes.size() < batch.size()) {
+                // The time ran out. Without an outcome, the engine would count a failure against the next event.
+                outcomes.add(Outcome.retry(Duration.ZERO));
             }
             return outcomes;
         } catch (InterruptedException interrupted) {
@@ -136,7 +141,8 @@ final class OrderedProducer {
                 boolean queued = !caller.equals(Thread.currentThread());
                 boolean tooLarge =
                         failure instanceof RecordTooLargeException || failure instanceof RecordBatchTooLargeException;
-                if (queued && !(tooLarge && awaited)) {
+                boolean refusedAlone = awaited && (tooLarge || failure instanceof TopicAuthorizationException);
+                if (queued && !refusedAlone) {
                     // Abort here, on the producer's I/O thread, before that thread sends the next records.
                     abort(failure);
                 }
