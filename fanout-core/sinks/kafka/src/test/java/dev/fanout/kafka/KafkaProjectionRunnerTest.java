@@ -181,8 +181,7 @@ class KafkaProjectionRunnerTest {
         assertThat(text(foreign, "exception-fqcn")).isEqualTo("dev.fanout.CodecException");
         assertThat(text(foreign, "exception-stacktrace")).contains("KafkaRecords");
         assertThat(text(copies.get(1), "exception-message")).isEqualTo("too large");
-        assertThat(KafkaRecords.decode(copies.get(1)).id())
-                .isEqualTo(event("b", 1).id());
+        assertThat(KafkaRecords.decode(copies.get(1))).isEqualTo(event("b", 1));
     }
 
     @ParameterizedTest
