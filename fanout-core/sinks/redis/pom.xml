@@ -17,12 +17,18 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.redis</automatic.module.name>
+    <jedis.version>8.0.2</jedis.version>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>dev.fanout</groupId>
       <artifactId>fanout-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>redis.clients</groupId>
+      <artifactId>jedis</artifactId>
+      <version>${jedis.version}</version>
     </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>
@@ -37,6 +43,23 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- The manual's Spring bean needs only the annotations of these two. -->
+    <dependency>
+      <groupId>dev.fanout</groupId>
+      <artifactId>fanout-spring-boot-starter</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-context</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.redis;
+
+import dev.fanout.FanoutException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import redis.clients.jedis.AbstractPipeline;
+import redis.clients.jedis.Response;
+import redis.clients.jedis.ScanIteration;
+import redis.clients.jedis.UnifiedJedis;
+
+/** Runs pipelines and scans in the same way on a single server and on a cluster, with Jedis 6 to 8. */
+final class Client {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Client.class);
+    private static final int SCAN_COUNT = 1_000;
+
+    private final UnifiedJedis jedis;
+
+    // Called by reflection, because its return type differs between Jedis 6 and 7.
+    private final Method pipelined;
+    private final @Nullable Method refreshTopology;
+
+    // A cluster pipeline holds one connection while it borrows the next. Without a limit, many partitions could
+    // exhaust the pools (8 connections per node by default) and deadlock.
+    private final Semaphore pipelines = new Semaphore(4, true);
+
+    Client(UnifiedJedis jedis) {
+        this.jedis = jedis;
+        Method method = find(UnifiedJedis.class, "pipelined");
+        if (method == null) {
+            throw new FanoutException("this version of Jedis has no UnifiedJedis.pipelined(): use Jedis 6 to 8");
+        }
+        this.pipelined = method;
+        this.refreshTopology = find(jedis.getClass(), "refreshClusterTopology");
+    }
+
+    /**
+     * Sends one command per item in a pipeline, and returns one reply per item.
+     *
+     * <p>The caller must repeat each failed command outside the pipeline. Only then does Jedis follow MOVED and ASK,
+     * refresh its slot map after a failover, and report the exact error.
+     */
+    <I, R> List<Reply<R>> pipeline(List<I> items, BiFunction<AbstractPipeline, I, Response<R>> command)
+            throws InterruptedException {
+        if (items.isEmpty()) {
+            return List.of();
+        }
+        List<Response<R>> responses = new ArrayList<>(items.size());
+        pipelines.acquire();
+        try (AbstractPipeline pipeline = (AbstractPipeline) invoke(pipelined)) {
+            for (I item : items) {
+                responses.add(command.apply(pipeline, item));
+            }
+        } catch (RuntimeException failure) {
+            LOG.debug("A pipeline failed; its commands are repeated one by one", failure);
+            responses.clear();
+        } finally {
+            pipelines.release();
+        }
+        List<Reply<R>> replies = new ArrayList<>(items.size());
+        for (int i = 0; i < items.size(); i++) {
+            replies.add(i < responses.size() ? Reply.of(responses.get(i)) : new Reply<>(false, null));
+        }
+        return replies;
+    }
+
+    /** Passes the keys of matching hashes on all nodes to the consumer, page by page. A key may occur repeatedly. */
+    void scanHashes(String pattern, PageConsumer consumer) throws InterruptedException {
+        if (refreshTopology != null) {
+            // A stale node list would omit a new master, or include a failed one.
+            invoke(refreshTopology);
+        }
+        ScanIteration scan = jedis.scanIteration(SCAN_COUNT, pattern, "hash");
+        while (!scan.isIterationCompleted()) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            consumer.accept(scan.nextBatch().getResult());
+        }
+    }
+
+    static boolean isWrongType(RuntimeException failure) {
+        // Redis 6 puts its own text before an error that a script raises.
+        return String.valueOf(failure.getMessage()).contains("WRONGTYPE Operation");
+    }
+
+    private Object invoke(Method method) {
+        try {
+            return method.invoke(jedis);
+        } catch (InvocationTargetException failure) {
+            throw failure.getCause() instanceof RuntimeException cause
+                    ? cause
+                    : new FanoutException("cannot call " + method, failure.getCause());
+        } catch (IllegalAccessException failure) {
+            throw new FanoutException("cannot call " + method, failure);
+        }
+    }
+
+    private static @Nullable Method find(Class<?> type, String name) {
+        try {
+            return type.getMethod(name);
+        } catch (NoSuchMethodException absent) {
+            return null;
+        }
+    }
+
+    /** The result of a pipelined command. A command that did not succeed may still have run. */
+    record Reply<R>(boolean succeeded, @Nullable R value) {
+
+        static <R> Reply<R> of(Response<R> response) {
+            try {
+                return new Reply<>(true, response.get());
+            } catch (RuntimeException errorOrNoReply) {
+                return new Reply<>(false, null);
+            }
+        }
+    }
+
+    @FunctionalInterface
+    interface PageConsumer {
+        void accept(List<String> keys) throws InterruptedException;
+    }
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.redis;
+
+import dev.fanout.EntityRef;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps entities to keys of the form {@code name:tenant:type:id}, and back.
+ *
+ * <p>The last three parts contain no colon, so keys are unambiguous even if one sink's name extends another's. No part
+ * contains a brace, which a cluster would read as a hash tag that puts many keys into one slot.
+ */
+final class KeyLayout {
+
+    private final String prefix;
+
+    KeyLayout(String name) {
+        this.prefix = encode(name).replace("%3A", ":") + ":";
+    }
+
+    String key(EntityRef entity) {
+        return prefix + encode(entity.tenant()) + ":" + encode(entity.type()) + ":" + encode(entity.id());
+    }
+
+    /** Returns the entity of a key, or null if this layout cannot produce the key. */
+    @Nullable
+    EntityRef entity(String key) {
+        if (!key.startsWith(prefix)) {
+            return null;
+        }
+        String[] parts = key.substring(prefix.length()).split(":", -1);
+        if (parts.length != 3) {
+            return null;
+        }
+        try {
+            EntityRef entity = new EntityRef(decode(parts[0]), decode(parts[1]), decode(parts[2]));
+            return key(entity).equals(key) ? entity : null;
+        } catch (IllegalArgumentException invalidPart) {
+            return null;
+        }
+    }
+
+    /** Returns a SCAN pattern that matches all keys of this layout, and possibly others. */
+    String pattern() {
+        return prefix.replaceAll("[\\\\*?\\[\\]]", "\\\\$0") + "*";
+    }
+
+    private static String encode(String part) {
+        return part.replace("%", "%25").replace(":", "%3A").replace("{", "%7B").replace("}", "%7D");
+    }
+
+    private static String decode(String part) {
+        return part.replace("%3A", ":").replace("%7B", "{").replace("%7D", "}").replace("%25", "%");
+    }
+}

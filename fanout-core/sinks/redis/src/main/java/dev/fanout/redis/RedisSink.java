@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.redis;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.FanoutException;
+import dev.fanout.Inventory;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import redis.clients.jedis.UnifiedJedis;
+import redis.clients.jedis.exceptions.JedisDataException;
+
+/**
+ * Keeps one value per entity in Redis or Valkey. Declare it with {@link dev.fanout.ChildSpec#selfGated}.
+ *
+ * <p>Each entity is a hash at {@link #key}. Its field {@code version} holds the {@link Event#gateVersion()}, and its
+ * field {@code value} holds the value. A script writes both only if the version is higher than the stored one. A
+ * tombstone removes the value, and the key then expires.
+ *
+ * <p>An event is acknowledged when the master has executed its write. Whether the write survives a crash depends on the
+ * server's persistence settings. The sink is its own {@link Inventory}, so {@link dev.fanout.Children#verify} can find
+ * lost writes.
+ *
+ * <p>An oversized value, or a key that is not a hash, parks its entity. Every other error from the server or the client
+ * is an outage and parks nothing.
+ *
+ * <p>The sink is thread-safe. It does not close the client.
+ */
+public final class RedisSink implements Projection, Inventory {
+
+    private static final String VERSION = "version";
+    private static final String VALUE = "value";
+    private static final int LIST_WINDOW = 250_000;
+
+    private final UnifiedJedis jedis;
+    private final Client client;
+    private final KeyLayout layout;
+    private final BatchWriter writer;
+    private final KeyLister lister;
+
+    private RedisSink(Builder builder) {
+        this.jedis = builder.jedis;
+        this.client = new Client(jedis);
+        this.layout = new KeyLayout(builder.name);
+        this.writer =
+                new BatchWriter(jedis, client, layout, builder.value, builder.tombstoneTtl, builder.maxValueBytes);
+        this.lister = new KeyLister(client, layout, LIST_WINDOW);
+    }
+
+    /**
+     * Starts building a sink. Building sends nothing to the server.
+     *
+     * @param client a pooled client for a single server, Sentinel or a cluster
+     * @param name the prefix of the sink's keys, such as {@code assets} or {@code shop:assets}. Use it for one child
+     *     only, because a rebuild deletes these keys
+     * @return the builder
+     * @throws IllegalArgumentException if the name is empty or is not valid Unicode
+     */
+    public static Builder builder(UnifiedJedis client, String name) {
+        return new Builder(client, name);
+    }
+
+    /**
+     * Reads an entity's value. This needs no running engine.
+     *
+     * @param entity the entity
+     * @return the value; empty if the entity is unknown, is deleted or has no value
+     * @throws redis.clients.jedis.exceptions.JedisException if the server cannot be read
+     */
+    public Optional<String> get(EntityRef entity) {
+        return Optional.ofNullable(jedis.hget(key(entity), VALUE));
+    }
+
+    /**
+     * Returns an entity's key, {@code name:tenant:type:id}. Percent signs and braces are percent-encoded, as are colons
+     * in the tenant, the type and the id.
+     *
+     * @param entity the entity
+     * @return the key of the entity's hash
+     */
+    public String key(EntityRef entity) {
+        return layout.key(Objects.requireNonNull(entity, "entity"));
+    }
+
+    @Override
+    public Outcome apply(Event event) {
+        return writer.write(List.of(event)).get(0);
+    }
+
+    @Override
+    public List<Outcome> apply(List<Event> batch) {
+        return writer.write(batch);
+    }
+
+    /**
+     * Deletes this sink's hashes on all masters. Other keys stay.
+     *
+     * @throws InterruptedException if the thread is interrupted
+     */
+    @Override
+    public void reset() throws InterruptedException {
+        client.scanHashes(layout.pattern(), page -> {
+            List<String> keys =
+                    page.stream().filter(key -> layout.entity(key) != null).toList();
+            List<Client.Reply<Long>> replies = client.pipeline(keys, (pipeline, key) -> pipeline.unlink(key));
+            for (int i = 0; i < keys.size(); i++) {
+                if (!replies.get(i).succeeded()) {
+                    jedis.unlink(keys.get(i));
+                }
+            }
+        });
+    }
+
+    @Override
+    public Map<EntityRef, Long> held(Collection<EntityRef> entities) throws InterruptedException {
+        List<EntityRef> ordered = List.copyOf(entities);
+        List<Client.Reply<String>> replies =
+                client.pipeline(ordered, (pipeline, entity) -> pipeline.hget(key(entity), VERSION));
+        Map<EntityRef, Long> versions = new HashMap<>();
+        for (int i = 0; i < ordered.size(); i++) {
+            EntityRef entity = ordered.get(i);
+            Long version = parse(replies.get(i).succeeded() ? replies.get(i).value() : readVersion(entity));
+            if (version != null) {
+                versions.put(entity, version);
+            }
+        }
+        return versions;
+    }
+
+    @Override
+    public List<EntityRef> list(@Nullable EntityRef after, int limit) throws InterruptedException {
+        return lister.list(after, limit);
+    }
+
+    @Override
+    public void reapply(Event event) {
+        Outcome outcome = apply(event);
+        if (outcome instanceof Outcome.Failed failed && failed.cause() instanceof RuntimeException cause) {
+            throw cause;
+        }
+        if (!outcome.acknowledged()) {
+            throw new FanoutException("cannot repair " + event.entity() + ": "
+                    + (outcome instanceof Outcome.Park park ? park.why() : outcome));
+        }
+    }
+
+    @Override
+    public void remove(EntityRef entity) {
+        jedis.unlink(key(entity));
+    }
+
+    private @Nullable String readVersion(EntityRef entity) {
+        try {
+            return jedis.hget(key(entity), VERSION);
+        } catch (JedisDataException failure) {
+            if (Client.isWrongType(failure)) {
+                return null;
+            }
+            throw failure;
+        }
+    }
+
+    /** Treats a damaged version as absent, as the script does, so that a repair overwrites it. */
+    private static @Nullable Long parse(@Nullable String version) {
+        try {
+            return version == null ? null : Long.valueOf(version);
+        } catch (NumberFormatException damaged) {
+            return null;
+        }
+    }
+
+    /** Configures a {@link RedisSink}. */
+    public static final class Builder {
+
+        private static final int SERVER_MAX_VALUE_BYTES = 512 << 20;
+
+        private final UnifiedJedis jedis;
+        private final String name;
+        private Function<Event, @Nullable String> value =
+                event -> event.payload().json();
+        private Duration tombstoneTtl = Duration.ofDays(1);
+        private int maxValueBytes = 16 << 20;
+
+        private Builder(UnifiedJedis jedis, String name) {
+            this.jedis = Objects.requireNonNull(jedis, "client");
+            this.name = Objects.requireNonNull(name, "name");
+            if (name.isEmpty() || !UTF_8.newEncoder().canEncode(name)) {
+                throw new IllegalArgumentException(
+                        "the sink's name is empty or is not valid Unicode: use a key prefix such as 'assets'");
+            }
+        }
+
+        /**
+         * Sets the function that computes an entity's whole value from an event. The default is the payload's JSON.
+         *
+         * <p>The function is not called for tombstones. If it returns null, the entity reads as absent until a later
+         * event. If it throws, the event {@linkplain Outcome#failed fails}. It must be thread-safe, and may be called
+         * more than once for an event.
+         *
+         * @param function the function
+         * @return this builder
+         */
+        public Builder value(Function<Event, @Nullable String> function) {
+            this.value = Objects.requireNonNull(function, "function");
+            return this;
+        }
+
+        /**
+         * Sets how long a deleted entity's version is kept. The default is one day. It must exceed the longest time for
+         * which a node can pause during a write, or that write can restore the deleted value.
+         *
+         * @param ttl the time, from 1 millisecond to 100 years
+         * @return this builder
+         * @throws IllegalArgumentException if the time is out of range
+         */
+        public Builder tombstoneTtl(Duration ttl) {
+            if (Objects.requireNonNull(ttl, "ttl").compareTo(Duration.ofMillis(1)) < 0
+                    || ttl.compareTo(Duration.ofDays(36_525)) > 0) {
+                throw new IllegalArgumentException("tombstoneTtl is " + ttl + ": use 1 millisecond to 100 years");
+            }
+            this.tombstoneTtl = ttl;
+            return this;
+        }
+
+        /**
+         * Sets the size above which a value parks its entity. The default is 16 MiB. Keep it
+         * within the server's {@code proto-max-bulk-len} and {@code client-query-buffer-limit}: above those, the server
+         * closes the connection, which the sink treats as an outage.
+         *
+         * @param bytes the size in UTF-8, from 1 byte to 512 MiB
+         * @return this builder
+         * @throws IllegalArgumentException if the size is out of range
+         */
+        public Builder maxValueBytes(int bytes) {
+            if (bytes < 1 || bytes > SERVER_MAX_VALUE_BYTES) {
+                throw new IllegalArgumentException(
+                        "maxValueBytes is " + bytes + ": use 1 to " + SERVER_MAX_VALUE_BYTES);
+            }
+            this.maxValueBytes = bytes;
+            return this;
+        }
+
+        /** {@return the sink} */
+        public RedisSink build() {
+            return new RedisSink(this);
+        }
+    }
+}

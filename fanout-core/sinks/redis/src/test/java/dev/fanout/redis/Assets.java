@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.OutageException;
+import dev.fanout.Outcome;
+import dev.fanout.testkit.Events;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Test events and checks. */
+final class Assets {
+
+    private Assets() {}
+
+    static EntityRef asset(int number) {
+        return EntityRef.of("asset", "a" + number);
+    }
+
+    /** Returns an event whose payload is its version. */
+    static Event event(EntityRef entity, long version) {
+        return Events.of(entity, version, "asset.changed", version);
+    }
+
+    static List<Event> events(int entities, long version) {
+        return IntStream.range(0, entities)
+                .mapToObj(i -> event(asset(i), version))
+                .toList();
+    }
+
+    static void applyAll(RedisSink sink, List<Event> events) {
+        assertThat(sink.apply(events)).hasSameSizeAs(events).containsOnly(Outcome.applied());
+    }
+
+    static void assertStored(RedisSink sink, int entities, long version) {
+        for (int i = 0; i < entities; i++) {
+            assertThat(sink.get(asset(i))).as("asset %s", i).contains("" + version);
+        }
+    }
+
+    static void assertOutage(List<Outcome> outcomes, String text) {
+        assertThat(outcomes.get(outcomes.size() - 1))
+                .isInstanceOfSatisfying(
+                        Outcome.Failed.class,
+                        failed -> assertThat(failed.cause())
+                                .isInstanceOf(OutageException.class)
+                                .hasMessageContaining(text));
+    }
+}
