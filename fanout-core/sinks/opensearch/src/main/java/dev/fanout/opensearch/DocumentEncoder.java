@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.opensearch;
+
+import static dev.fanout.opensearch.RestApi.JSON;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.FanoutException;
+import dev.fanout.Payload;
+import jakarta.json.stream.JsonGenerator;
+import jakarta.json.stream.JsonParser;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.opensearch.client.json.JsonpMapper;
+
+/** Encodes an event as the action line and the document line of a bulk request. */
+final class DocumentEncoder {
+
+    /** The field that holds the entity and the tombstone flag. */
+    static final String METADATA = "fanout";
+
+    private static final int MAX_ID_BYTES = 512;
+
+    private final Function<? super Event, ? extends @Nullable Object> function;
+    private final JsonpMapper mapper;
+
+    DocumentEncoder(Function<? super Event, ? extends @Nullable Object> function, JsonpMapper mapper) {
+        this.function = function;
+        this.mapper = mapper;
+    }
+
+    /** The document function returned a value that can never be indexed. The message holds no payload. */
+    static final class InvalidDocumentException extends FanoutException {
+
+        private static final long serialVersionUID = 1L;
+
+        InvalidDocumentException(String problem) {
+            super("the document " + problem + ": correct the document function, then requeue");
+        }
+    }
+
+    byte[] encode(Event event) {
+        EntityRef entity = event.entity();
+        Object document = event.deleted() ? null : function.apply(event);
+        StringBuilder lines = new StringBuilder(512)
+                .append("{\"index\":{\"_id\":")
+                .append(quoted(id(entity)))
+                .append(",\"version_type\":\"external\",\"version\":")
+                .append(event.gateVersion())
+                .append("}}\n{\"" + METADATA + "\":{\"tenant\":")
+                .append(quoted(entity.tenant()))
+                .append(",\"type\":")
+                .append(quoted(entity.type()))
+                .append(",\"id\":")
+                .append(quoted(entity.id()))
+                .append(document == null ? ",\"deleted\":true}" : "}");
+        String fields = document == null ? "" : fields(json(document));
+        return lines.append(fields.isEmpty() ? "" : ",")
+                .append(fields)
+                .append("}\n")
+                .toString()
+                .getBytes(UTF_8);
+    }
+
+    /** A digest has no colon, so it cannot equal a readable id. */
+    static String id(EntityRef entity) {
+        String id = escaped(entity.tenant()) + ":" + escaped(entity.type()) + ":" + entity.id();
+        byte[] bytes = id.getBytes(UTF_8);
+        try {
+            return bytes.length <= MAX_ID_BYTES
+                    ? id
+                    : HexFormat.of()
+                            .formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException("every Java platform has SHA-256", impossible);
+        }
+    }
+
+    /** OpenSearch reads a dotted name as a path, so {@code fanout.tenant} would add a second tenant. */
+    static boolean isReserved(String field) {
+        return field.equals(METADATA) || field.startsWith(METADATA + ".");
+    }
+
+    private String json(Object document) {
+        if (document instanceof Payload payload) {
+            return payload.json();
+        }
+        if (document instanceof String json) {
+            return json;
+        }
+        StringWriter json = new StringWriter();
+        try (JsonGenerator generator = mapper.jsonProvider().createGenerator(json)) {
+            mapper.serialize(document, generator);
+        }
+        return json.toString();
+    }
+
+    /** Returns the text between the braces on one line. Valid JSON has line breaks only between tokens. */
+    private static String fields(String json) {
+        check(json);
+        return json.substring(json.indexOf('{') + 1, json.lastIndexOf('}'))
+                .replace('\n', ' ')
+                .replace('\r', ' ')
+                .strip();
+    }
+
+    private static void check(String json) {
+        boolean reserved = false;
+        boolean valid;
+        try (JsonParser parser = JSON.createParser(new StringReader(json))) {
+            valid = parser.next() == JsonParser.Event.START_OBJECT;
+            int depth = 1;
+            while (valid && depth > 0) {
+                switch (parser.next()) {
+                    case START_OBJECT -> depth++;
+                    case END_OBJECT -> depth--;
+                    case KEY_NAME -> reserved |= depth == 1 && isReserved(parser.getString());
+                    default -> {}
+                }
+            }
+            valid = valid && !parser.hasNext();
+        } catch (RuntimeException malformed) {
+            valid = false; // the parser's message may quote the payload
+        }
+        if (!valid) {
+            throw new InvalidDocumentException("is not a JSON object");
+        }
+        if (reserved) {
+            throw new InvalidDocumentException("has the reserved field '" + METADATA + "'");
+        }
+    }
+
+    private static String escaped(String name) {
+        return name.replace("%", "%25").replace(":", "%3A");
+    }
+
+    private static String quoted(String text) {
+        return JSON.createValue(text).toString();
+    }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.opensearch;
+
+import static dev.fanout.opensearch.RestApi.JSON;
+
+import jakarta.json.JsonException;
+import jakarta.json.JsonObject;
+import jakarta.json.JsonObjectBuilder;
+import jakarta.json.JsonString;
+import jakarta.json.JsonValue;
+import java.io.StringReader;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+
+/** The user's mapping and settings, with the fields and settings that the sink depends on. */
+final class IndexDefinition {
+
+    private static final JsonObject METADATA = parse("metadata", """
+            {"properties": {"tenant": {"type": "keyword"}, "type": {"type": "keyword"},
+                            "id": {"type": "keyword", "index": false}, "deleted": {"type": "boolean"}}}""");
+
+    private final JsonObject mapping;
+    private final JsonObject settings;
+    private final Set<String> fields = new HashSet<>();
+
+    IndexDefinition(String mappingJson, String settingsJson) {
+        JsonObject declared = parse("mapping", mappingJson);
+        if (declared.containsKey("mappings") || declared.containsKey("settings")) {
+            throw new IllegalArgumentException("the mapping is a whole index definition: pass the value of \"mappings\""
+                    + " to mapping(..) and the value of \"settings\" to settings(..)");
+        }
+        if (!(declared.getOrDefault("properties", JsonValue.EMPTY_JSON_OBJECT) instanceof JsonObject properties)) {
+            throw new IllegalArgumentException("\"properties\" in the mapping must be a JSON object");
+        }
+        if (properties.keySet().stream().anyMatch(DocumentEncoder::isReserved)) {
+            throw new IllegalArgumentException("the mapping declares the reserved field 'fanout': rename the field");
+        }
+        collectFields("", declared);
+        mapping = JSON.createObjectBuilder(declared)
+                .add("properties", JSON.createObjectBuilder(properties).add(DocumentEncoder.METADATA, METADATA))
+                .build();
+
+        Map<String, JsonValue> flat = new LinkedHashMap<>();
+        flatten("", parse("settings", settingsJson), flat);
+        fix(flat, "index.translog.durability", "request", "an acknowledged write must survive a crash");
+        // Deletes are tombstone documents. Only a repair really deletes, and it must forget the version at once.
+        fix(flat, "index.gc_deletes", "-1", "the sink keeps tombstone documents instead");
+        JsonObjectBuilder all = JSON.createObjectBuilder();
+        flat.forEach(all::add);
+        settings = all.build();
+    }
+
+    /** Returns the body of a request that creates an index. */
+    JsonObject withAliases(JsonObjectBuilder aliases) {
+        return JSON.createObjectBuilder()
+                .add("mappings", mapping)
+                .add("settings", settings)
+                .add("aliases", aliases)
+                .build();
+    }
+
+    /** Returns whether the user's mapping has a field with this dotted path. */
+    boolean declares(String field) {
+        return fields.contains(field);
+    }
+
+    static JsonObject parse(String what, String json) {
+        try (var reader = JSON.createReader(new StringReader(json))) {
+            return reader.readObject();
+        } catch (JsonException invalid) {
+            throw new IllegalArgumentException(
+                    "the " + what + " must be a JSON object: " + invalid.getMessage(), invalid);
+        }
+    }
+
+    private void collectFields(String prefix, JsonValue field) {
+        if (field instanceof JsonObject object && object.get("properties") instanceof JsonObject properties) {
+            properties.forEach((name, child) -> {
+                fields.add(prefix + name);
+                collectFields(prefix + name + ".", child);
+            });
+        }
+    }
+
+    /** OpenSearch accepts a setting as nested objects or as a dotted name, with or without the prefix. */
+    private static void flatten(String prefix, JsonObject settings, Map<String, JsonValue> flat) {
+        settings.forEach((name, value) -> {
+            String key = prefix + name;
+            if (value instanceof JsonObject nested) {
+                flatten(key + ".", nested, flat);
+            } else {
+                flat.put(key.startsWith("index.") ? key : "index." + key, value);
+            }
+        });
+    }
+
+    private static void fix(Map<String, JsonValue> settings, String key, String value, String why) {
+        JsonValue given = settings.put(key, JSON.createValue(value));
+        if (given != null
+                && !(given instanceof JsonString text && text.getString().equalsIgnoreCase(value))) {
+            throw new IllegalArgumentException("remove " + key + " from the settings: " + why);
+        }
+    }
+}

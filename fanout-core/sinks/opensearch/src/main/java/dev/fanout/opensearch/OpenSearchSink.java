@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.opensearch;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.FanoutException;
+import dev.fanout.Inspectable;
+import dev.fanout.Inventory;
+import dev.fanout.OutageException;
+import dev.fanout.Outcome;
+import dev.fanout.Payload;
+import dev.fanout.Projection;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.opensearch.client.opensearch.OpenSearchClient;
+
+/**
+ * Keeps one OpenSearch document per entity. Declare it with {@link ChildSpec#selfGated}, and search through the alias
+ * that has the sink's name.
+ *
+ * <p>The sink sends bulk requests with {@link Event#gateVersion()} as the external version, and treats a version
+ * conflict as applied. A delete writes a tombstone document that the alias hides, so a late write cannot restore the
+ * entity. A document that the index refuses parks its entity. An outage, throttling or an authentication error parks
+ * nothing.
+ *
+ * <p>The sink supports rebuilds in place, blue/green rebuilds and drills, and is its own {@link Inventory}. It is
+ * thread-safe and never closes the client.
+ */
+public final class OpenSearchSink implements Projection, Inspectable<Projection>, Inventory {
+
+    private final RestApi api;
+    private final IndexDefinition definition;
+    private final Indexes indexes;
+    private final DocumentEncoder encoder;
+    private final StoredDocuments documents;
+    private final int maxBulkBytes;
+    private final Duration drillEvery;
+    private final Generation initial;
+
+    private OpenSearchSink(Builder builder, IndexDefinition definition, DocumentEncoder encoder) {
+        this.api = new RestApi(builder.client, builder.requestTimeout);
+        this.definition = definition;
+        this.indexes = new Indexes(api, builder.name, definition);
+        this.encoder = encoder;
+        this.documents = new StoredDocuments(api, indexes);
+        this.maxBulkBytes = builder.maxBulkBytes;
+        this.drillEvery = builder.drillEvery;
+        this.initial = new Generation(0, false);
+    }
+
+    /**
+     * Starts building a sink.
+     *
+     * @param client the client, which the caller closes after the engine
+     * @param name the alias for searches, which must belong to this child alone: up to 200 lowercase letters, digits,
+     *     {@code -} and {@code _}, starting with a letter or digit. The indexes are named {@code <name>.g<generation>}
+     * @return the builder
+     * @throws IllegalArgumentException if the name is invalid
+     */
+    public static Builder builder(OpenSearchClient client, String name) {
+        return new Builder(client, name);
+    }
+
+    /**
+     * Returns the id of an entity's document: {@code tenant:type:id}, with {@code %} and {@code :} percent-encoded in
+     * the tenant and the type. An id over 512 bytes is replaced by its SHA-256 digest in hexadecimal.
+     *
+     * <p>A GET by id ignores the alias's filter, so it also finds tombstones. They have {@code fanout.deleted} set.
+     *
+     * @param entity the entity
+     * @return the document's {@code _id}
+     */
+    public static String documentId(EntityRef entity) {
+        return DocumentEncoder.id(entity);
+    }
+
+    /**
+     * Creates the index and the alias unless the alias exists. The first delivery does the same, so call this only if
+     * searches must succeed before then.
+     *
+     * @throws OutageException if OpenSearch is unavailable or refuses the index
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public void ensureIndex() throws InterruptedException {
+        indexes.ensureActive();
+    }
+
+    @Override
+    public Outcome apply(Event event) throws InterruptedException {
+        return initial.apply(event);
+    }
+
+    @Override
+    public List<Outcome> apply(List<Event> batch) throws InterruptedException {
+        return initial.apply(batch);
+    }
+
+    @Override
+    public void reset() throws InterruptedException {
+        initial.reset();
+    }
+
+    @Override
+    public Projection open(int generation) throws InterruptedException {
+        indexes.open(generation);
+        return new Generation(generation, true);
+    }
+
+    @Override
+    public void activate(int generation) throws InterruptedException {
+        indexes.activate(generation);
+    }
+
+    @Override
+    public void drop(int generation) throws InterruptedException {
+        indexes.drop(generation);
+    }
+
+    @Override
+    public Optional<?> read(int generation, EntityRef entity) throws InterruptedException {
+        return documents.read(generation, entity);
+    }
+
+    @Override
+    public Duration drillEvery() {
+        return drillEvery;
+    }
+
+    @Override
+    public Map<EntityRef, Long> held(Collection<EntityRef> entities) throws InterruptedException {
+        return documents.versions(indexes.ensureActive(), List.copyOf(entities));
+    }
+
+    @Override
+    public List<EntityRef> list(@Nullable EntityRef after, int limit) throws InterruptedException {
+        return documents.list(indexes.ensureActive(), after, limit);
+    }
+
+    @Override
+    public void reapply(Event event) throws InterruptedException {
+        Outcome outcome = new Generation(indexes.ensureActive(), true).apply(event);
+        if (outcome instanceof Outcome.Failed failed) {
+            throw new FanoutException(event.entity() + " was not repaired: " + failed.cause(), failed.cause());
+        }
+        if (outcome instanceof Outcome.Park park) {
+            throw new FanoutException(event.entity() + " was not repaired: " + park.why());
+        }
+    }
+
+    @Override
+    public void remove(EntityRef entity) throws InterruptedException {
+        documents.remove(indexes.ensureActive(), entity);
+    }
+
+    /** Writes to one generation. It creates the index at most once, so a deleted index is reported, not hidden. */
+    private final class Generation implements Projection {
+
+        private final int number;
+        private final BulkWriter writer;
+        private volatile boolean opened;
+
+        Generation(int number, boolean opened) {
+            this.number = number;
+            this.opened = opened;
+            BulkOutcomes outcomes = new BulkOutcomes(indexes.index(number), definition);
+            this.writer = new BulkWriter(api, indexes.writeAlias(number), encoder, outcomes, maxBulkBytes);
+        }
+
+        @Override
+        public Outcome apply(Event event) throws InterruptedException {
+            return apply(List.of(event)).get(0);
+        }
+
+        @Override
+        public List<Outcome> apply(List<Event> batch) throws InterruptedException {
+            if (!opened) {
+                try {
+                    indexes.open(number);
+                } catch (OutageException outage) {
+                    return List.of(Outcome.failed(outage));
+                }
+                opened = true;
+            }
+            return writer.write(batch);
+        }
+
+        @Override
+        public void reset() throws InterruptedException {
+            indexes.reset(number);
+        }
+    }
+
+    /** Configures an {@link OpenSearchSink}. The mapping and the document function are required. */
+    public static final class Builder {
+
+        /** A name has no dot, so it cannot equal an index name of another sink. */
+        private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9_-]{0,199}");
+
+        private final OpenSearchClient client;
+        private final String name;
+        private @Nullable String mapping;
+        private String settings = "{}";
+        private @Nullable Function<? super Event, ? extends @Nullable Object> document;
+        private int maxBulkBytes = 5 << 20;
+        private Duration requestTimeout = Duration.ofSeconds(20);
+        private Duration drillEvery = Duration.ZERO;
+
+        private Builder(OpenSearchClient client, String name) {
+            this.client = Objects.requireNonNull(client, "client");
+            this.name = Objects.requireNonNull(name, "name");
+            if (!NAME.matcher(name).matches()) {
+                throw new IllegalArgumentException("invalid name '" + FanoutException.oneLine(name) + "': use up to 200"
+                        + " lowercase letters, digits, '-' and '_', starting with a letter or digit");
+            }
+        }
+
+        /**
+         * Sets the mapping of new indexes. An existing index keeps its mapping until the child is rebuilt.
+         *
+         * @param json the mapping, such as <code>{"properties": {...}}</code>. The field {@code fanout} is reserved
+         * @return this builder
+         */
+        public Builder mapping(String json) {
+            this.mapping = Objects.requireNonNull(json, "json");
+            return this;
+        }
+
+        /**
+         * Sets the settings of new indexes, such as shards and analyzers. The default is none.
+         *
+         * @param json the settings. The sink itself sets {@code translog.durability} and {@code gc_deletes}
+         * @return this builder
+         */
+        public Builder settings(String json) {
+            this.settings = Objects.requireNonNull(json, "json");
+            return this;
+        }
+
+        /**
+         * Sets the function that returns an entity's whole document after an event. It is not called for tombstones.
+         * If it throws, the event {@linkplain Outcome#failed fails}.
+         *
+         * @param function a thread-safe function. It returns a JSON object as a {@link Payload} or a {@code String}, an
+         *     object for the client's JSON mapper, or null to remove the entity from the index
+         * @return this builder
+         */
+        public Builder document(Function<? super Event, ? extends @Nullable Object> function) {
+            this.document = Objects.requireNonNull(function, "function");
+            return this;
+        }
+
+        /**
+         * Limits the size of a bulk request. A larger document is sent alone. The default is 5 MiB.
+         *
+         * @param bytes the limit, at least 1
+         * @return this builder
+         */
+        public Builder maxBulkBytes(int bytes) {
+            if (bytes < 1) {
+                throw new IllegalArgumentException("maxBulkBytes is " + bytes + ", but must be at least 1");
+            }
+            this.maxBulkBytes = bytes;
+            return this;
+        }
+
+        /**
+         * Limits the wait for a response. A batch can take twice as long, so keep this below half of the engine's
+         * handler timeout. The default is 20 seconds.
+         *
+         * @param timeout the limit, from 1 millisecond to 1 day
+         * @return this builder
+         */
+        public Builder requestTimeout(Duration timeout) {
+            if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
+                throw new IllegalArgumentException("requestTimeout is " + timeout + ", but must be 1 ms to 1 day");
+            }
+            this.requestTimeout = timeout;
+            return this;
+        }
+
+        /**
+         * Schedules {@linkplain Inspectable#drillEvery() automatic drills}. The default is none.
+         *
+         * @param interval the time between drills, or zero for none
+         * @return this builder
+         */
+        public Builder drillEvery(Duration interval) {
+            this.drillEvery = Objects.requireNonNull(interval, "interval");
+            return this;
+        }
+
+        /**
+         * Builds the sink without contacting OpenSearch.
+         *
+         * @return the sink
+         * @throws IllegalStateException if the mapping or the document function is missing
+         * @throws IllegalArgumentException if the mapping or the settings are not JSON objects, or use a reserved name
+         */
+        public OpenSearchSink build() {
+            if (mapping == null || document == null) {
+                throw new IllegalStateException("the sink '" + name + "' needs both mapping(..) and document(..)");
+            }
+            return new OpenSearchSink(
+                    this,
+                    new IndexDefinition(mapping, settings),
+                    new DocumentEncoder(document, client._transport().jsonpMapper()));
+        }
+    }
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.opensearch;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.fanout.FanoutException;
+import dev.fanout.OutageException;
+import jakarta.json.JsonException;
+import jakarta.json.JsonObject;
+import jakarta.json.JsonValue;
+import jakarta.json.spi.JsonProvider;
+import java.io.IOException;
+import java.io.StringReader;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.opensearch.client.opensearch.OpenSearchClient;
+import org.opensearch.client.opensearch.generic.Body;
+import org.opensearch.client.opensearch.generic.OpenSearchGenericClient;
+import org.opensearch.client.opensearch.generic.Requests;
+import org.opensearch.client.opensearch.generic.Response;
+
+/**
+ * Sends requests through the user's client and limits the wait for each response.
+ *
+ * <p>It uses the client's generic API. The typed API cannot measure a bulk request in bytes, and drops the mapping
+ * parameters that it does not know.
+ */
+final class RestApi {
+
+    /** Cached, because each lookup scans the class path. */
+    static final JsonProvider JSON = JsonProvider.provider();
+
+    /**
+     * The HttpClient 5 and RestClient transports throw for most error statuses. Their exceptions share no type and the
+     * former hides the body, but both put the status line and the body into the message.
+     */
+    private static final Pattern ERROR_RESPONSE =
+            Pattern.compile("status line \\[HTTP/\\S+ (\\d{3})[^{]*(.*)", Pattern.DOTALL);
+
+    private final OpenSearchGenericClient client;
+    private final Duration timeout;
+
+    RestApi(OpenSearchClient client, Duration timeout) {
+        this.client = client.generic();
+        this.timeout = timeout;
+    }
+
+    /** A response, or one item of a bulk response. The body is empty if it was not a JSON object. */
+    record Reply(int status, JsonObject body) {
+
+        boolean isOk() {
+            return status / 100 == 2;
+        }
+
+        String errorType() {
+            return error("type");
+        }
+
+        /** May quote a document, so a reason from a write must not reach a message. */
+        String errorReason() {
+            return error("reason");
+        }
+
+        boolean isIndexMissing() {
+            return errorType().equals("index_not_found_exception");
+        }
+
+        boolean isUnauthorized() {
+            return status == 401 || status == 403;
+        }
+
+        String summary() {
+            return ("status " + status + " " + errorType()).strip();
+        }
+
+        /** Returns the body of a successful response to a request that held no document. */
+        JsonObject require(String action) {
+            if (!isOk()) {
+                throw new OutageException(
+                        ("OpenSearch could not " + action + ": " + summary() + " " + errorReason()).strip()
+                                + (isUnauthorized() ? "; check the client's credentials and permissions" : ""),
+                        null);
+            }
+            return body;
+        }
+
+        private String error(String field) {
+            return body.get("error") instanceof JsonObject error ? error.getString(field, "") : "";
+        }
+    }
+
+    Duration timeout() {
+        return timeout;
+    }
+
+    Reply send(String method, String path, @Nullable JsonObject body) throws InterruptedException {
+        return send(method, path, Map.of(), body);
+    }
+
+    Reply send(String method, String path, Map<String, String> query, @Nullable JsonObject json)
+            throws InterruptedException {
+        Body body = json == null ? null : Body.from(json.toString().getBytes(UTF_8), "application/json");
+        return await(start(method, path, query, body));
+    }
+
+    /** Starts a bulk request. With {@code require_alias}, a write to a missing index fails instead of creating it. */
+    Call startBulk(String alias, byte[] lines) {
+        Map<String, String> query = Map.of(
+                "require_alias", "true",
+                "timeout", timeout.toMillis() + "ms",
+                "filter_path", "error,items.*.status,items.*.error.type,items.*.error.reason");
+        return start("POST", "/" + alias + "/_bulk", query, Body.from(lines, "application/x-ndjson"));
+    }
+
+    /** A request in flight, and the {@link System#nanoTime()} at which it times out. */
+    record Call(CompletableFuture<Response> response, long deadline) {}
+
+    private Call start(String method, String path, Map<String, String> query, @Nullable Body body) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        try {
+            return new Call(client.executeAsync(Requests.create(method, path, List.of(), query, body)), deadline);
+        } catch (RuntimeException failure) {
+            return new Call(CompletableFuture.failedFuture(failure), deadline);
+        }
+    }
+
+    Reply await(Call call) throws InterruptedException {
+        CompletableFuture<Response> pending = call.response();
+        try (Response response = pending.get(call.deadline() - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+            return new Reply(
+                    response.getStatus(),
+                    parse(response.getBody().map(Body::bodyAsString).orElse("")));
+        } catch (TimeoutException late) {
+            throw new OutageException(
+                    "OpenSearch did not respond within " + timeout + ": check the cluster, or raise requestTimeout",
+                    late);
+        } catch (ExecutionException failure) {
+            return errorReply(failure);
+        } catch (IOException | RuntimeException failure) {
+            throw unavailable(failure);
+        } finally {
+            pending.cancel(true);
+        }
+    }
+
+    /** Recovers the response that a transport has reported as an exception, or throws if there was no response. */
+    private static Reply errorReply(ExecutionException failure) {
+        for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
+            Matcher response = ERROR_RESPONSE.matcher(String.valueOf(cause.getMessage()));
+            if (response.find()) {
+                return new Reply(Integer.parseInt(response.group(1)), parse(response.group(2)));
+            }
+        }
+        throw unavailable(Objects.requireNonNullElse(failure.getCause(), failure));
+    }
+
+    private static OutageException unavailable(Throwable cause) {
+        return new OutageException(
+                "the request to OpenSearch failed: check the cluster and the client's configuration ("
+                        + FanoutException.oneLine(cause.toString()) + ")",
+                cause);
+    }
+
+    private static JsonObject parse(String body) {
+        try (var reader = JSON.createReader(new StringReader(body))) {
+            return reader.readObject();
+        } catch (JsonException notJson) {
+            return JsonValue.EMPTY_JSON_OBJECT; // for example, a proxy's error page
+        }
+    }
+}

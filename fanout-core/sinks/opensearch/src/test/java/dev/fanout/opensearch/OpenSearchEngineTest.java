@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.opensearch;
+
+import static dev.fanout.opensearch.OpenSearchWritesTest.named;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Append;
+import dev.fanout.EntityRef;
+import dev.fanout.Fanout;
+import dev.fanout.ParkedEntity;
+import dev.fanout.Rebuild;
+import dev.fanout.Rebuilds;
+import dev.fanout.Settings;
+import dev.fanout.Status;
+import dev.fanout.Verified;
+import dev.fanout.Verified.Kind;
+import dev.fanout.Verified.Mismatch;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.testkit.Drained;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs the sink in an engine on PostgreSQL against a real server. */
+@Tag("long")
+@FanoutTest
+class OpenSearchEngineTest {
+
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+    private static final String CHILD = "search";
+    private static final EntityRef PUMP = EntityRef.of("asset", "pump");
+    private static final EntityRef VALVE = EntityRef.of("asset", "valve");
+    private static final EntityRef TANK = EntityRef.of("asset", "tank");
+
+    private final TestServer server = TestServer.running();
+    private final String name = server.newName();
+    private final List<Fanout<Connection>> engines = new ArrayList<>();
+    private HikariDataSource pool;
+    private Fanout<Connection> fanout;
+
+    @BeforeEach
+    void connect(TestDatabase database) {
+        database.reset();
+        pool = database.pool(8);
+    }
+
+    @AfterEach
+    void close() {
+        engines.forEach(Fanout::close);
+        pool.close();
+        server.start();
+        server.deleteIndexes();
+    }
+
+    @Test
+    void the_manuals_example_indexes_and_erases() throws Exception {
+        fanout = OpenSearchSnippets.plain(server.client(), pool);
+        engines.add(fanout);
+        deliver(rename(PUMP, "pump"), rename(VALVE, "secret"));
+        fanout.erase(VALVE);
+        Drained.await(fanout, LIMIT);
+
+        assertThat(server.search("assets")).containsOnly(entry(PUMP, "pump"));
+        assertThat(server.search("assets.g0")).containsOnly(entry(PUMP, "pump"), entry(VALVE, ""));
+    }
+
+    @Test
+    void a_server_that_is_killed_mid_batch_and_down_at_a_start_loses_and_parks_nothing() throws Exception {
+        AtomicBoolean killed = new AtomicBoolean();
+        start(server.sink(name).maxBulkBytes(8_000).document(event -> {
+            if (event.entity().id().equals("a250") && killed.compareAndSet(false, true)) {
+                server.kill();
+            }
+            return event.payload();
+        }));
+        Map<EntityRef, String> expected = new HashMap<>();
+        List<Append> appends = new ArrayList<>();
+        for (int i = 0; i < 500; i++) {
+            EntityRef entity = EntityRef.of("asset", "a" + i);
+            appends.add(rename(entity, "first").event("asset.renamed", Map.of("name", "second")));
+            expected.put(entity, "second");
+        }
+        fanout.inTransaction(tx -> fanout.append(tx, appends));
+        await().atMost(LIMIT).until(() -> killed.get() && child().failure().isPresent());
+        fanout.close();
+
+        start(server.sink(name));
+        fanout.inTransaction(tx -> fanout.append(tx, Append.to("asset", "a0").deleted()));
+        expected.remove(EntityRef.of("asset", "a0"));
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(child().failure().toString()).contains("request to OpenSearch failed"));
+        server.start();
+        Drained.await(fanout, LIMIT);
+
+        assertThat(fanout.children().parked(CHILD)).isEmpty();
+        assertThat(server.search(name)).isEqualTo(expected);
+    }
+
+    @Test
+    void a_mapping_error_parks_its_entity_alone_and_later_events_wait_for_the_requeue() throws Exception {
+        start(server.sink(name));
+        deliver(
+                rename(PUMP, "one")
+                        .event("asset.painted", Map.of("name", "two", "colour", "secret"))
+                        .event("asset.renamed", Map.of("name", "three")),
+                rename(VALVE, "valve"));
+
+        List<ParkedEntity> parked = fanout.children().parked(CHILD);
+        assertThat(parked)
+                .extracting(ParkedEntity::entity, ParkedEntity::version)
+                .containsExactly(tuple(PUMP, 2L));
+        assertThat(parked.get(0).cause()).contains("correct the mapping").doesNotContain("secret");
+        assertThat(server.search(name)).containsOnly(entry(PUMP, "one"), entry(VALVE, "valve"));
+
+        server.ok("PUT", "/" + name + "/_mapping", "{\"properties\": {\"colour\": {\"type\": \"keyword\"}}}");
+        fanout.children().requeue(CHILD);
+        await().atMost(LIMIT).until(() -> fanout.children().parked(CHILD).isEmpty());
+        assertThat(server.search(name)).containsOnly(entry(PUMP, "three"), entry(VALVE, "valve"));
+    }
+
+    @Test
+    void rebuilds_switch_the_alias_and_discard_stale_versions() throws Exception {
+        OpenSearchSink sink = start(server.sink(name));
+        deliver(rename(PUMP, "pump"), rename(VALVE, "valve").deleted());
+        sink.reapply(named(PUMP, 99, "wrong"));
+        rebuild();
+        assertThat(server.search(name)).containsOnly(entry(PUMP, "pump"));
+
+        sink.reapply(named(PUMP, 99, "wrong"));
+        fanout.rebuilds().start(CHILD, Rebuilds.Option.BESIDE);
+        await().atMost(LIMIT).until(() -> {
+            assertThat(server.ok("GET", "/" + name + "/_count", null).getInt("count"))
+                    .isEqualTo(1);
+            return fanout.rebuilds().latest(CHILD).orElseThrow().state() == Rebuild.State.DONE;
+        });
+        assertThat(server.indexes(name)).containsExactly(name + ".g1");
+        assertThat(server.search(name)).containsOnly(entry(PUMP, "pump"));
+
+        fanout.close();
+        sink = start(server.sink(name));
+        deliver(rename(TANK, "tank"));
+        sink.reapply(named(PUMP, 99, "wrong"));
+        rebuild();
+        assertThat(server.indexes(name)).containsExactly(name + ".g1");
+        assertThat(server.search(name)).containsOnly(entry(PUMP, "pump"), entry(TANK, "tank"));
+    }
+
+    @Test
+    void a_drill_passes_on_a_correct_index_and_finds_a_changed_document() throws Exception {
+        OpenSearchSink sink = start(server.sink(name));
+        deliver(rename(PUMP, "pump"), rename(VALVE, "valve").deleted());
+        rebuild(Rebuilds.Option.DRILL);
+        assertThat(fanout.children().list().get(0).needsRebuild()).isFalse();
+
+        sink.remove(PUMP);
+        sink.reapply(named(PUMP, 1, "wrong"));
+        rebuild(Rebuilds.Option.DRILL);
+        assertThat(fanout.children().list().get(0).needsRebuild()).isTrue();
+        assertThat(server.indexes(name)).containsExactly(name + ".g0");
+    }
+
+    @Test
+    void verify_finds_and_repairs_each_kind_of_mismatch() throws Exception {
+        OpenSearchSink sink = start(server.sink(name));
+        EntityRef excess = EntityRef.of("asset", "excess");
+        deliver(
+                rename(PUMP, "pump"),
+                rename(VALVE, "old").event("asset.renamed", Map.of("name", "valve")),
+                rename(TANK, "tank"),
+                rename(EntityRef.of("asset", "gone"), "gone").deleted());
+        await().atMost(LIMIT)
+                .until(() -> fanout.children().verify(CHILD, sink, "").compared() == 4);
+        assertThat(mismatches(sink)).isEmpty();
+        sink.remove(PUMP);
+        sink.remove(VALVE);
+        sink.apply(List.of(named(VALVE, 1, "old"), named(TANK, 9, "ahead"), named(excess, 1, "excess")));
+
+        List<Mismatch> found = mismatches(sink);
+        assertThat(found)
+                .extracting(Mismatch::entity, Mismatch::kind)
+                .containsExactlyInAnyOrder(
+                        tuple(PUMP, Kind.MISSING),
+                        tuple(VALVE, Kind.STALE),
+                        tuple(TANK, Kind.AHEAD),
+                        tuple(excess, Kind.EXCESS));
+        for (Mismatch mismatch : found) {
+            fanout.children().repair(CHILD, sink, mismatch);
+        }
+
+        assertThat(mismatches(sink)).isEmpty();
+        assertThat(server.search(name)).containsOnly(entry(PUMP, "pump"), entry(VALVE, "valve"), entry(TANK, "tank"));
+    }
+
+    @Test
+    void a_deleted_index_is_reported_until_a_rebuild_restores_it() throws Exception {
+        start(server.sink(name));
+        deliver(rename(PUMP, "pump"));
+        server.deleteIndexes();
+        fanout.inTransaction(tx -> fanout.append(tx, rename(VALVE, "valve")));
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(child().failure().toString()).contains("rebuild the child"));
+        assertThat(server.indexes(name)).isEmpty();
+
+        rebuild();
+        Drained.await(fanout, LIMIT);
+        assertThat(server.search(name)).containsOnly(entry(PUMP, "pump"), entry(VALVE, "valve"));
+    }
+
+    /** Starts an engine whose settings would park any ordinary failure quickly. */
+    private OpenSearchSink start(OpenSearchSink.Builder builder) {
+        OpenSearchSink sink = builder.build();
+        fanout = Fanout.builder(PostgresStore.of(pool)).stream("assets", s -> s.entities("asset"))
+                .child(CHILD, c -> c.of("assets").selfGated(sink))
+                .settings(Settings.defaults()
+                        .reconcileInterval(Duration.ofMillis(100))
+                        .heartbeatInterval(Duration.ofMillis(300))
+                        .leaseLength(Duration.ofSeconds(2))
+                        .retryBackoff(Duration.ofMillis(50))
+                        .retryBackoffCap(Duration.ofMillis(500))
+                        .attempts(2)
+                        .undecidedFor(Duration.ofSeconds(1)))
+                .build();
+        engines.add(fanout);
+        fanout.start();
+        return sink;
+    }
+
+    private static Append rename(EntityRef entity, String name) {
+        return Append.to(entity).event("asset.renamed", Map.of("name", name));
+    }
+
+    private void deliver(Append... appends) throws Exception {
+        fanout.inTransaction(tx -> fanout.append(tx, List.of(appends)));
+        Drained.await(fanout, LIMIT);
+    }
+
+    private void rebuild(Rebuilds.Option... options) {
+        fanout.rebuilds().start(CHILD, options);
+        assertThat(fanout.rebuilds().await(CHILD, LIMIT, progress -> {}).map(Rebuild::state))
+                .contains(Rebuild.State.DONE);
+    }
+
+    private Status.Child child() {
+        return await().atMost(LIMIT)
+                .until(() -> fanout.status().children(), children -> !children.isEmpty())
+                .get(0);
+    }
+
+    private List<Mismatch> mismatches(OpenSearchSink sink) throws Exception {
+        List<Mismatch> found = new ArrayList<>();
+        Optional<String> next = Optional.of("");
+        while (next.isPresent()) {
+            Verified part = fanout.children().verify(CHILD, sink, next.get());
+            found.addAll(part.mismatches());
+            next = part.next();
+        }
+        return found;
+    }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.opensearch;
+
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.spring.boot.FanoutProjection;
+import java.sql.Connection;
+import javax.sql.DataSource;
+import org.opensearch.client.opensearch.OpenSearchClient;
+import org.springframework.context.annotation.Bean;
+
+/** The examples of docs/opensearch.md. */
+final class OpenSearchSnippets {
+
+    static Fanout<Connection> plain(OpenSearchClient client, DataSource dataSource) {
+        // snippet: opensearch-plain
+        OpenSearchSink sink = OpenSearchSink.builder(client, "assets")
+                .mapping("{\"properties\": {\"name\": {\"type\": \"text\"}}}")
+                .document(Event::payload)
+                .build();
+        Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
+                        "assets", s -> s.entities("asset"))
+                .child("asset-search", c -> c.of("assets").selfGated(sink).latestOnly())
+                .build();
+        fanout.start();
+        // end
+        return fanout;
+    }
+
+    // snippet: opensearch-spring
+    @Bean
+    @FanoutProjection(name = "asset-search", stream = "assets", selfGated = true, latestOnly = true)
+    OpenSearchSink assetSearch(OpenSearchClient client) {
+        return OpenSearchSink.builder(client, "assets")
+                .mapping("{\"properties\": {\"name\": {\"type\": \"text\"}}}")
+                .document(Event::payload)
+                .build();
+    }
+    // end
+}

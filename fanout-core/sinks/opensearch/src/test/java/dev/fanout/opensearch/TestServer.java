@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.opensearch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.opensearch.RestApi.Reply;
+import jakarta.json.JsonObject;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.apache.hc.core5.http.HttpHost;
+import org.opensearch.client.json.jackson.JacksonJsonpMapper;
+import org.opensearch.client.opensearch.OpenSearchClient;
+import org.opensearch.client.transport.httpclient5.ApacheHttpClient5TransportBuilder;
+
+/** A real OpenSearch node in its own JVM, shared by the tests of this module. */
+final class TestServer {
+
+    static final String MAPPING = """
+            {"dynamic": "strict", "properties": {"name": {"type": "keyword"}, "size": {"type": "long"}}}""";
+
+    private static TestServer shared;
+
+    private final AtomicInteger names = new AtomicInteger();
+    private final Path directory;
+    private final int port;
+    private final OpenSearchClient client;
+    private final RestApi api;
+    private volatile Process process;
+
+    private TestServer() throws IOException {
+        directory = Files.createTempDirectory("fanout-opensearch");
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port = free.getLocalPort();
+        }
+        client = clientOf(port);
+        api = new RestApi(client, Duration.ofMinutes(1));
+        Runtime.getRuntime().addShutdownHook(new Thread(this::delete));
+    }
+
+    /** Returns the server, and starts it if it is not running. */
+    static synchronized TestServer running() {
+        try {
+            shared = shared == null ? new TestServer() : shared;
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+        shared.start();
+        return shared;
+    }
+
+    static OpenSearchClient clientOf(int port) {
+        return new OpenSearchClient(ApacheHttpClient5TransportBuilder.builder(new HttpHost("http", "127.0.0.1", port))
+                .setMapper(new JacksonJsonpMapper())
+                .build());
+    }
+
+    /** Does not use ChildJvm, whose reader thread would outlive the test class and count as a leak. */
+    void start() {
+        if (process != null && process.isAlive()) {
+            return;
+        }
+        Path log = directory.resolve("node.log");
+        try {
+            process = new ProcessBuilder(
+                            Path.of(System.getProperty("java.home"), "bin", "java")
+                                    .toString(),
+                            "-Xms512m",
+                            "-Xmx512m",
+                            "-XX:+UseSerialGC",
+                            "-XX:TieredStopAtLevel=1",
+                            "-cp",
+                            System.getProperty("java.class.path"),
+                            OpenSearchNode.class.getName(),
+                            directory.toString(),
+                            Integer.toString(port))
+                    .redirectErrorStream(true)
+                    .redirectOutput(log.toFile())
+                    .start();
+            await().atMost(Duration.ofMinutes(3))
+                    .until(() -> !process.isAlive() || Files.readString(log).contains("node is ready"));
+            assertThat(Files.readString(log)).contains("node is ready");
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    /** Sends SIGKILL and waits for the process to end. */
+    void kill() {
+        process.destroyForcibly().onExit().join();
+    }
+
+    OpenSearchClient client() {
+        return client;
+    }
+
+    String newName() {
+        return "index-" + names.incrementAndGet();
+    }
+
+    OpenSearchSink.Builder sink(String name) {
+        return OpenSearchSink.builder(client, name).mapping(MAPPING).document(Event::payload);
+    }
+
+    Reply send(String method, String path, String json) {
+        try {
+            return api.send(method, path, json == null ? null : IndexDefinition.parse("body", json));
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(interrupted);
+        }
+    }
+
+    JsonObject ok(String method, String path, String json) {
+        Reply reply = send(method, path, json);
+        assertThat(reply.isOk()).as("%s %s: %s", method, path, reply).isTrue();
+        return reply.body();
+    }
+
+    Set<String> indexes(String name) {
+        return ok("GET", "/" + name + ".g*/_alias", null).keySet();
+    }
+
+    /** Returns the field {@code name} of each entity that a search of the alias finds. */
+    Map<EntityRef, String> search(String alias) {
+        ok("POST", "/" + alias + "/_refresh", null);
+        Map<EntityRef, String> found = new HashMap<>();
+        for (JsonObject hit : ok("POST", "/" + alias + "/_search", "{\"size\": 10000}")
+                .getJsonObject("hits")
+                .getJsonArray("hits")
+                .getValuesAs(JsonObject.class)) {
+            JsonObject source = hit.getJsonObject("_source");
+            JsonObject key = source.getJsonObject("fanout");
+            found.put(
+                    new EntityRef(key.getString("tenant"), key.getString("type"), key.getString("id")),
+                    source.getString("name", ""));
+        }
+        return found;
+    }
+
+    /** Keeps the cluster small, so that a restart has few shards to recover. */
+    void deleteIndexes() {
+        ok("DELETE", "/*", null);
+    }
+
+    private void delete() {
+        if (process != null) {
+            kill();
+        }
+        try (Stream<Path> files = Files.walk(directory)) {
+            files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+}
