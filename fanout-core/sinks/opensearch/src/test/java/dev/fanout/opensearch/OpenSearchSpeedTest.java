@@ -108,7 +108,7 @@ class OpenSearchSpeedTest {
                         .fromBeginning());
         Drained.await(fanout, LIMIT);
         secondsToFirstEvent.add((firstEvent.get() - start) / 1e9);
-        return rate(firstEvent.get(), name);
+        return rate(start, name);
     }
 
     private double rate(long start, String name) {
