@@ -33,7 +33,8 @@ public interface Projection {
      *
      * @param slab the batch in log order, never empty
      * @return the outcomes of a prefix of the batch, in order. Events without an outcome, and all events after the
-     *     first unacknowledged one, are delivered again
+     *     first unacknowledged one, are delivered again. A missing outcome counts as a failure of its event; to stop
+     *     early without a failure, end the list with {@link Outcome#retry}
      * @throws Exception if the whole batch failed; the whole batch is delivered again
      */
     default List<Outcome> apply(List<Event> slab) throws Exception {
