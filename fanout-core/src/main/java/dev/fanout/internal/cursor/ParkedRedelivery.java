@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * Events of the entity that the cursor reaches between two pages are parked behind the remaining ones.
  *
  * <p>Events are redelivered in order. If all succeed, the entity is released. Otherwise its unacknowledged events stay
- * parked, with the new cause.
+ * parked, with the new cause. A latest-only child receives only the newest event of each page.
  *
  * @param <T> the transaction handle of the store
  */
@@ -140,7 +140,11 @@ final class ParkedRedelivery<T> {
         Gate gate = new Gate(cursorState.gate(entity).version(), false);
         FilteredPage filteredPage = filter(events);
         BatchPlan plan = new BatchPlan(
-                filteredPage.events(), filteredPage.filtered(), Map.of(entity, gate), record -> false, false);
+                filteredPage.events(),
+                filteredPage.filtered(),
+                Map.of(entity, gate),
+                record -> false,
+                childRuntime.latestOnly());
         PageCheckpointer checkpointBuilder = new PageCheckpointer(request, events, plan);
         Outcome failedOutcome = filteredPage.failure();
         if (!plan.due().isEmpty()) {

@@ -258,6 +258,25 @@ class ParkedEntityTest extends FailingScene {
         assertDrained();
     }
 
+    @Test
+    void a_requeue_of_a_latest_only_child_skips_a_broken_event_that_a_newer_one_replaces() {
+        start(child -> plain(child).latestOnly());
+        deliveries.answer(event -> event.version() == 1 ? Outcome.park("invalid") : Outcome.applied());
+        append("e3");
+        time.pass(Duration.ofSeconds(3));
+        appendMany("e3", 2);
+        time.pass(Duration.ofSeconds(3));
+        assertThat(parked()).extracting(ParkedEntity::waiting).containsExactly(3L);
+
+        requeue();
+        time.pass(Duration.ofSeconds(3));
+
+        assertThat(parked()).isEmpty();
+        assertThat(versionsOf("e3")).as("attempted versions").containsExactly(1L, 3L);
+        assertThat(status().gated()).isEqualTo(2);
+        assertDrained();
+    }
+
     private void appendMany(String id, int events) {
         try (MemoryTransaction tx = database.begin()) {
             for (int i = 0; i < events; i++) {
