@@ -2,11 +2,13 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.Rebuild.State;
+import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Layout.Rebuilding;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,7 @@ public final class BackfillThenCursorWorker implements Worker {
     private final Supplier<Optional<Rebuilding>> rebuild;
     private final BackfillFactory backfillFactory;
     private final Activation activation;
+    private final Consumer<Exception> onFailure;
     private @Nullable PartitionBackfill<?> partitionBackfill;
     private boolean backfilled;
     private boolean live;
@@ -60,12 +63,15 @@ public final class BackfillThenCursorWorker implements Worker {
      * Creates the worker of a partition.
      *
      * @param rebuild supplies the attachment's rebuild, as of this node's latest layout
+     * @param onFailure receives each failure before the cursor runs, except an outage of the database
      */
     public BackfillThenCursorWorker(
             Worker cursor,
             Supplier<Optional<Rebuilding>> rebuild,
             BackfillFactory backfillFactory,
-            Activation activation) {
+            Activation activation,
+            Consumer<Exception> onFailure) {
+        this.onFailure = onFailure;
         this.cursor = cursor;
         this.rebuild = rebuild;
         this.backfillFactory = backfillFactory;
@@ -82,6 +88,17 @@ public final class BackfillThenCursorWorker implements Worker {
         if (live) {
             return cursor.step();
         }
+        try {
+            return prepare();
+        } catch (StoreUnavailableException down) {
+            throw down;
+        } catch (Exception failure) {
+            onFailure.accept(failure);
+            throw failure;
+        }
+    }
+
+    private NextStep prepare() throws Exception {
         Optional<Rebuilding> now = rebuild.get();
         if (now.isPresent() && !backfilled) {
             return now.get().state() == State.EMPTYING ? NextStep.idleFor(WAIT) : backfill(now.get());

@@ -14,6 +14,7 @@ import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclarationMapper;
@@ -23,6 +24,7 @@ import dev.fanout.internal.topology.LazyGenerationProjection;
 import dev.fanout.internal.topology.ProjectionCapabilities;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Distances.Failed;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
@@ -80,7 +82,10 @@ public record RebuildWorkerFactory<T>(
                         generation.activate(() -> serving(attachment.child()));
                     }
                     return known;
-                });
+                },
+                failure -> cursorContext
+                        .failureBuffer()
+                        .add(new Failed(attachment.no(), child.partition().partition(), Throwables.text(failure))));
     }
 
     /** Reads the serving generation from the store. A detached child has one too. */

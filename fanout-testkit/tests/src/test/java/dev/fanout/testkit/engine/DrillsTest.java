@@ -281,6 +281,28 @@ class DrillsTest {
     }
 
     @Test
+    void the_status_shows_why_a_restarted_node_cannot_activate_the_serving_generation() throws Exception {
+        Fanout<MemoryTransaction> fanout = started(time.another());
+        append(fanout, 5);
+        time.pass(Duration.ofSeconds(10));
+        fanout.rebuilds().start("shelf", Option.BESIDE);
+        time.passUntil(() -> !ended.isEmpty(), SOON);
+        fanout.close();
+
+        shelf.beforeActivating = () -> {
+            throw new IllegalStateException("the index is down");
+        };
+        Fanout<MemoryTransaction> restarted = started(time.another());
+        time.pass(Duration.ofMinutes(1));
+
+        assertThat(restarted.status().children())
+                .allSatisfy(partition -> assertThat(partition.failure())
+                        .hasValueSatisfying(
+                                failure -> assertThat(failure.cause()).contains("the index is down")))
+                .isNotEmpty();
+    }
+
+    @Test
     void a_node_that_stood_still_while_it_activated_a_copy_sends_readers_on_to_the_newest() throws Exception {
         Fanout<MemoryTransaction> fanout = started(time);
         append(fanout, 5);
