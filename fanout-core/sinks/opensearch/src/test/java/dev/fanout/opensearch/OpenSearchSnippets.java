@@ -7,11 +7,24 @@ import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spring.boot.FanoutProjection;
 import java.sql.Connection;
 import javax.sql.DataSource;
+import org.apache.hc.core5.http.HttpHost;
+import org.opensearch.client.json.jackson.JacksonJsonpMapper;
 import org.opensearch.client.opensearch.OpenSearchClient;
+import org.opensearch.client.transport.httpclient5.ApacheHttpClient5TransportBuilder;
 import org.springframework.context.annotation.Bean;
 
 /** The examples of docs/opensearch.md. */
 final class OpenSearchSnippets {
+
+    static OpenSearchClient client(String host, int port) {
+        // snippet: opensearch-client
+        OpenSearchClient client =
+                new OpenSearchClient(ApacheHttpClient5TransportBuilder.builder(new HttpHost("http", host, port))
+                        .setMapper(new JacksonJsonpMapper())
+                        .build());
+        // end
+        return client;
+    }
 
     static Fanout<Connection> plain(OpenSearchClient client, DataSource dataSource) {
         // snippet: opensearch-plain

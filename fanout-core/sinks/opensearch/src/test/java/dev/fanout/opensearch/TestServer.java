@@ -22,10 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.apache.hc.core5.http.HttpHost;
-import org.opensearch.client.json.jackson.JacksonJsonpMapper;
 import org.opensearch.client.opensearch.OpenSearchClient;
-import org.opensearch.client.transport.httpclient5.ApacheHttpClient5TransportBuilder;
 
 /** A real OpenSearch node in its own JVM, shared by the tests of this module. */
 final class TestServer {
@@ -64,9 +61,7 @@ final class TestServer {
     }
 
     static OpenSearchClient clientOf(int port) {
-        return new OpenSearchClient(ApacheHttpClient5TransportBuilder.builder(new HttpHost("http", "127.0.0.1", port))
-                .setMapper(new JacksonJsonpMapper())
-                .build());
+        return OpenSearchSnippets.client("127.0.0.1", port);
     }
 
     /** Does not use ChildJvm, whose reader thread would outlive the test class and count as a leak. */
