@@ -283,6 +283,12 @@ final class ParkedRedelivery<T> {
             written.accept(checkpoint, acknowledged);
         }
 
+        /** Returns the event that the projection rejected, or else the one for which the filter failed. */
+        private LogRecord failedEvent(int settled) {
+            List<Due> unsettled = plan.unsettled();
+            return unsettled.isEmpty() ? events.get(settled) : unsettled.get(0).record();
+        }
+
         private Blocked blocked(LogRecord rejected, Outcome cause) {
             return new Blocked(entity, rejected.event().version(), DeliveryResult.describe(cause), 1, request.asks());
         }
@@ -295,7 +301,7 @@ final class ParkedRedelivery<T> {
             int settled = plan.settledFromStart();
             List<Blocked> blocked = failedOutcome == null || DeliveryResult.pausesPartition(failedOutcome)
                     ? List.of()
-                    : List.of(blocked(events.get(settled), failedOutcome));
+                    : List.of(blocked(failedEvent(settled), failedOutcome));
             if (settled > freed || !blocked.isEmpty()) {
                 Advance checkpoint = step(blocked);
                 cursorState.writeWithoutCaching(checkpoint);

@@ -105,6 +105,10 @@ final class DeliveryChecker {
         if (target.isSettled(before)) {
             return;
         }
+        if (target.child.latestOnly() && target.isParked(entry)) {
+            // A requeue of a latest-only child skips the older parked events.
+            return;
+        }
         if (target.isParked(before)) {
             violations.violated(
                     Invariant.VERSIONS_GROW, target + " received " + entry + " although " + before + " is parked");

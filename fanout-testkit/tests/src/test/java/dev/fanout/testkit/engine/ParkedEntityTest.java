@@ -261,7 +261,7 @@ class ParkedEntityTest extends FailingScene {
     @Test
     void a_requeue_of_a_latest_only_child_skips_a_broken_event_that_a_newer_one_replaces() {
         start(child -> plain(child).latestOnly());
-        deliveries.answer(event -> event.version() == 1 ? Outcome.park("invalid") : Outcome.applied());
+        deliveries.answer(event -> event.version() < 4 ? Outcome.park("invalid") : Outcome.applied());
         append("e3");
         time.pass(Duration.ofSeconds(3));
         appendMany("e3", 2);
@@ -270,10 +270,16 @@ class ParkedEntityTest extends FailingScene {
 
         requeue();
         time.pass(Duration.ofSeconds(3));
+        assertThat(parked()).extracting(ParkedEntity::version).containsExactly(3L);
+
+        append("e3");
+        time.pass(Duration.ofSeconds(3));
+        requeue();
+        time.pass(Duration.ofSeconds(3));
 
         assertThat(parked()).isEmpty();
-        assertThat(versionsOf("e3")).as("attempted versions").containsExactly(1L, 3L);
-        assertThat(status().gated()).isEqualTo(2);
+        assertThat(versionsOf("e3")).as("attempted versions").containsExactly(1L, 3L, 4L);
+        assertThat(status().gated()).isEqualTo(3);
         assertDrained();
     }
 
