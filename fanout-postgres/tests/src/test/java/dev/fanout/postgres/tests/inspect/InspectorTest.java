@@ -187,7 +187,7 @@ class InspectorTest {
         application.start();
         eventually(() -> assertThat(inspector.observeStatus().isHealthy()).isTrue());
 
-        tool.children().pause("search");
+        pauseSearch();
         append(ORDER, "placed");
         awaitPublished();
         database.execute("update fanout.log set committed_at = committed_at - interval '10 minutes'");
@@ -331,6 +331,21 @@ class InspectorTest {
 
     private void awaitPublished() {
         eventually(() -> assertThat(tool.status().waiting()).isZero());
+    }
+
+    /** The node delivers until it has seen the pause and released the child's leases. */
+    private void pauseSearch() {
+        eventually(() -> assertThat(searchOwners()).hasSize(2));
+        tool.children().pause("search");
+        eventually(() -> assertThat(searchOwners()).isEmpty());
+    }
+
+    private Map<Integer, String> searchOwners() {
+        return inspector.topology().children().stream()
+                .filter(child -> child.stored().name().equals("search"))
+                .findFirst()
+                .orElseThrow()
+                .owners();
     }
 
     private List<Long> follow(String from) {
