@@ -57,6 +57,23 @@ groups:
           summary: "{{ $labels.child }} has parked events"
           description: Fix the cause, then requeue or discard them.
 
+      - alert: FanoutErrorReported
+        expr: max by (job) (fanout_problem_errors) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "fanout reports that data is wrong or undeliverable"
+          description: Run fanout status for the cause and the remedy.
+
+      - alert: FanoutWarningReported
+        expr: max by (job) (fanout_problem_warnings) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "fanout reports a problem"
+          description: Run fanout status for the cause and the remedy.
+
       - alert: FanoutStatusUnavailable
         expr: max by (job, instance) (fanout_status_up) == 0
         for: 2m

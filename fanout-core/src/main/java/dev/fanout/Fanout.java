@@ -16,6 +16,7 @@ import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.spi.Appends.Work;
+import dev.fanout.spi.Causes;
 import dev.fanout.spi.Store;
 import java.time.Duration;
 import java.util.List;
@@ -298,14 +299,47 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Reads the lag of every lane and child, and classifies it by comparison with earlier readings. Runs one statement,
-     * whose cost does not grow with the history.
+     * Reads the lag of every lane and child, and classifies it by comparison with earlier readings. Takes one round
+     * trip, whose cost does not grow with the history.
      *
      * @return the current status
      * @throws StoreUnavailableException if the database is unreachable
      */
     public Status status() {
         return engine.status();
+    }
+
+    /**
+     * Shows a problem in the {@linkplain Status#problems() status} of every process, and so in the command line, the
+     * console and the meters. Replaces a problem of the same kind and subject. Commits on a connection of its own, and
+     * needs the appender role.
+     *
+     * @param problem the problem
+     * @param validFor how long the problem is shown unless it is {@linkplain #resolve resolved}; at most 100 years. For a
+     *     condition that ends with this process, pass a short time and repeat the report
+     * @throws IllegalArgumentException if {@code validFor} is not positive or too long
+     * @throws StoreUnavailableException if the database is unreachable
+     */
+    public void report(Status.Problem problem, Duration validFor) {
+        if (validFor.isNegative() || validFor.isZero() || validFor.compareTo(Duration.ofDays(36_525)) > 0) {
+            throw new IllegalArgumentException("validFor must be positive and at most 100 years, but is " + validFor);
+        }
+        engine.requireOpen().distances().report(Objects.requireNonNull(problem, "problem"), validFor);
+    }
+
+    /**
+     * Removes a {@linkplain #report reported} problem from the status. Does nothing if there is none.
+     *
+     * @param kind the problem's kind
+     * @param subject the problem's subject
+     * @throws StoreUnavailableException if the database is unreachable
+     */
+    public void resolve(String kind, String subject) {
+        engine.requireOpen()
+                .distances()
+                .resolve(
+                        Causes.storable(Objects.requireNonNull(kind, "kind")),
+                        Causes.storable(Objects.requireNonNull(subject, "subject")));
     }
 
     /** {@return the read-only API for the stored topology, an entity's deliveries and a stream's latest records} */

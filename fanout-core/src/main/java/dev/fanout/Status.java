@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.spi.Causes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -20,13 +23,15 @@ import java.util.stream.Stream;
  *     database responds; it polls for events meanwhile
  * @param otherChildren each partition of the remaining attached children: those that this process does not declare, and
  *     the new generations of blue/green rebuilds
+ * @param problems the problems that any process has {@linkplain Fanout#report reported}, errors first
  */
 public record Status(
         List<Lane> lanes,
         List<Child> children,
         Optional<Instant> historyFrom,
         boolean deaf,
-        List<Child> otherChildren) {
+        List<Child> otherChildren,
+        List<Problem> problems) {
 
     /** Classifies a lag by its age and trend. */
     public enum State {
@@ -118,6 +123,46 @@ public record Status(
      */
     public record Failure(Instant at, String cause) {}
 
+    /** How urgent a {@link Problem} is. */
+    public enum Severity {
+        /** An operator should act, but no data is wrong or undeliverable yet. */
+        WARNING,
+        /** Data is wrong or undeliverable. {@link #isHealthy()} is false. */
+        ERROR
+    }
+
+    /**
+     * A fault that lag and counts do not show. Its kind and subject identify it. Monitoring tools show all of its text,
+     * and erasure does not change it, so keep payload values out of it.
+     *
+     * @param kind a constant for tools to match, such as {@code unserved_database}: up to 64 lowercase letters, digits
+     *     and underscores
+     * @param subject the name of the affected child, or of whatever else is affected; up to 500 characters
+     * @param severity how urgent the problem is
+     * @param cause what is wrong; cut to 4,000 characters
+     * @param remedy what an operator should do; cut to 4,000 characters
+     */
+    public record Problem(String kind, String subject, Severity severity, String cause, String remedy) {
+
+        private static final Pattern KIND = Pattern.compile("[a-z0-9_]{1,64}");
+
+        /** Checks the kind and the subject, and makes the texts storable. */
+        public Problem {
+            if (!KIND.matcher(kind).matches()) {
+                throw new IllegalArgumentException(
+                        "a problem's kind must be 1 to 64 lowercase letters, digits and underscores");
+            }
+            if (subject.length() > 500) {
+                throw new IllegalArgumentException(
+                        "a problem's subject has " + subject.length() + " characters; shorten it to 500");
+            }
+            Objects.requireNonNull(severity, "severity");
+            subject = Causes.storable(subject);
+            cause = Causes.storable(Objects.requireNonNull(cause, "cause"));
+            remedy = Causes.storable(Objects.requireNonNull(remedy, "remedy"));
+        }
+    }
+
     /**
      * A finished drill.
      *
@@ -147,6 +192,30 @@ public record Status(
         lanes = List.copyOf(lanes);
         children = List.copyOf(children);
         otherChildren = List.copyOf(otherChildren);
+        problems = problems.stream()
+                .sorted(Comparator.comparing(Problem::severity)
+                        .reversed()
+                        .thenComparing(Problem::kind)
+                        .thenComparing(Problem::subject))
+                .toList();
+    }
+
+    /**
+     * Creates a status without reported problems.
+     *
+     * @param lanes each lane
+     * @param children each partition of each child that this process can run
+     * @param historyFrom the time before which history was pruned
+     * @param deaf whether the LISTEN connection is lost
+     * @param otherChildren each partition of the remaining children
+     */
+    public Status(
+            List<Lane> lanes,
+            List<Child> children,
+            Optional<Instant> historyFrom,
+            boolean deaf,
+            List<Child> otherChildren) {
+        this(lanes, children, historyFrom, deaf, otherChildren, List.of());
     }
 
     /**
@@ -196,11 +265,12 @@ public record Status(
      * has not {@linkplain #deaf() lost its LISTEN connection}. This covers {@linkplain #allChildren() all children}. A
      * child that no live node has been able to run for the length of a lease is stuck, even if no event waits for it.
      *
-     * @return true if nothing is stuck. Parked events, lost records and needed rebuilds are reported separately by each
-     *     {@link Child}
+     * @return true if nothing is stuck and no {@linkplain #problems() problem} is an error. Parked events, lost records
+     *     and needed rebuilds are reported separately by each {@link Child}
      */
     public boolean isHealthy() {
         return !deaf
+                && problems.stream().noneMatch(problem -> problem.severity() == Severity.ERROR)
                 && Stream.concat(
                                 lanes.stream().map(Lane::lag),
                                 allChildren().stream().map(Child::lag))

@@ -88,14 +88,33 @@ public interface Distances {
      * @param places each partition of each attached child, including paused children
      * @param historyFrom the latest time before which events of a stream were pruned; empty if none were
      * @param hosts one entry for each attached child that is not paused
+     * @param problems the reported problems that have not expired; a store may limit them to 1,000, errors first
      */
-    record Reading(List<Lane> lanes, List<Place> places, Optional<Instant> historyFrom, List<Hosts> hosts) {
+    record Reading(
+            List<Lane> lanes,
+            List<Place> places,
+            Optional<Instant> historyFrom,
+            List<Hosts> hosts,
+            List<Status.Problem> problems) {
 
         /** Copies the lists. */
         public Reading {
             lanes = List.copyOf(lanes);
             places = List.copyOf(places);
             hosts = List.copyOf(hosts);
+            problems = List.copyOf(problems);
+        }
+
+        /**
+         * Creates a reading without reported problems.
+         *
+         * @param lanes the lanes of all streams
+         * @param places each partition of each attached child
+         * @param historyFrom the latest time before which events of a stream were pruned
+         * @param hosts one entry for each attached child that is not paused
+         */
+        public Reading(List<Lane> lanes, List<Place> places, Optional<Instant> historyFrom, List<Hosts> hosts) {
+            this(lanes, places, historyFrom, hosts, List.of());
         }
 
         /**
@@ -126,7 +145,7 @@ public interface Distances {
     }
 
     /**
-     * Reads all measurements from one snapshot, in one statement whose cost does not grow with the history.
+     * Reads all measurements from one snapshot, in one round trip whose cost does not grow with the history.
      *
      * @return the measurements
      */
@@ -138,4 +157,20 @@ public interface Distances {
      * @param failures at most one failure per partition of a child
      */
     void failed(List<Failed> failures);
+
+    /**
+     * Stores a problem in place of one with the same kind and subject. The default does nothing.
+     *
+     * @param problem the problem
+     * @param validFor the time until it expires, by the store's clock
+     */
+    default void report(Status.Problem problem, Duration validFor) {}
+
+    /**
+     * Removes a stored problem, if there is one. The default does nothing.
+     *
+     * @param kind the problem's kind
+     * @param subject the problem's subject
+     */
+    default void resolve(String kind, String subject) {}
 }

@@ -34,6 +34,7 @@ final class EngineMeters {
 
     private boolean closed;
     private volatile boolean listenDown;
+    private volatile List<Status.Problem> problems = List.of();
 
     EngineMeters(StatusPoller poller, MeterGroup group) {
         this.poller = poller;
@@ -48,6 +49,12 @@ final class EngineMeters {
                 "fanout.listen.down",
                 "1 if this process has lost its LISTEN connection and polls instead",
                 this::listenDown);
+        group.gauge(
+                "fanout.problem.errors", "Reported problems that are errors", () -> problems(Status.Severity.ERROR));
+        group.gauge(
+                "fanout.problem.warnings",
+                "Reported problems that are warnings",
+                () -> problems(Status.Severity.WARNING));
     }
 
     void start() {
@@ -98,6 +105,7 @@ final class EngineMeters {
     private synchronized void update(Status status) {
         if (!closed) {
             listenDown = status.deaf();
+            problems = status.problems();
             updateLanes(status.lanes());
             updateChildren(status.allChildren().stream().collect(Collectors.groupingBy(Status.Child::child)));
         }
@@ -127,6 +135,15 @@ final class EngineMeters {
 
     private ChildMeters registerChild(String name) {
         return new ChildMeters(group.with("child", name), poller::isFresh);
+    }
+
+    private double problems(Status.Severity severity) {
+        if (!poller.isFresh()) {
+            return Double.NaN;
+        }
+        return (double) problems.stream()
+                .filter(problem -> problem.severity() == severity)
+                .count();
     }
 
     private double listenDown() {

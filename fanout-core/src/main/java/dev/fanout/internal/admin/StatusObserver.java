@@ -107,7 +107,8 @@ final class StatusObserver {
                 markUnowned(status.children(), unowned),
                 status.historyFrom(),
                 status.deaf(),
-                markUnowned(status.otherChildren(), unowned));
+                markUnowned(status.otherChildren(), unowned),
+                status.problems());
     }
 
     private static List<Status.Child> markUnowned(List<Status.Child> children, Set<String> unowned) {

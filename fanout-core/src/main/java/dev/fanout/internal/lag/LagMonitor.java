@@ -229,7 +229,8 @@ public final class LagMonitor implements Worker {
                 reading.places().stream()
                         .filter(known.negate())
                         .map(place -> classify(place, pipeline, stuck, now))
-                        .toList());
+                        .toList(),
+                reading.problems());
         Set<String> there = lags(status.lanes(), status.allChildren()).keySet();
         trends.keySet().retainAll(there);
         stalls.keySet().retainAll(there);

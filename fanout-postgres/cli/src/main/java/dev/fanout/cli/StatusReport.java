@@ -50,7 +50,18 @@ final class StatusReport {
                 problems.removeIf(problem -> problem.subject().equals(child.name()));
             }
         }
+        status.problems().forEach(this::addReported);
         problems.sort(Comparator.comparing(Problem::severity).reversed());
+    }
+
+    private void addReported(Status.Problem reported) {
+        problems.add(new Problem(
+                reported.severity() == Status.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING,
+                reported.kind(),
+                reported.subject(),
+                reported.subject() + ": " + reported.kind().replace('_', ' '),
+                reported.cause(),
+                reported.remedy()));
     }
 
     private static Exit severity(Status.Lag lag) {

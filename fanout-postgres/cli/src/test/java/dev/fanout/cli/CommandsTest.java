@@ -57,6 +57,21 @@ class CommandsTest {
         return Run.of(environment, line.split(" "));
     }
 
+    @Test
+    void status_shows_a_reported_problem_as_text() {
+        database.execute(
+                "insert into fanout.problem values ('emptied', ?, 'ERROR', 'the store is empty', 'rebuild it', 'infinity')",
+                "search\033[2J");
+
+        Run status = run("status");
+
+        assertThat(status.exit()).isEqualTo(2);
+        assertThat(status.out())
+                .startsWith("CRITICAL: search")
+                .contains("cause: the store is empty", "next:  rebuild it")
+                .doesNotContain("\033[2J");
+    }
+
     /** A command that runs on its own thread until it is closed. */
     private final class Background implements AutoCloseable {
         final ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -29,11 +29,11 @@ final class ChildPage {
     }
 
     static Page show(Exchange exchange, Snapshot snapshot) {
-        return new ChildPage(exchange, snapshot.child(exchange.required("name"))).page();
+        return new ChildPage(exchange, snapshot.child(exchange.required("name"))).page(snapshot.status());
     }
 
-    private Page page() {
-        List<Problems.Problem> problems = new Problems(exchange).of(child);
+    private Page page(Status status) {
+        List<Problems.Problem> problems = new Problems(exchange).of(child, status);
         boolean attached = !child.is(Children.State.DETACHED);
         Children.Child stored = child.child().stored();
         Model model = new Model()

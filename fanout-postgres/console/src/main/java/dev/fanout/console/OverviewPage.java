@@ -82,10 +82,11 @@ final class OverviewPage {
         Problems finder = new Problems(exchange);
         List<Problems.Problem> problems = new ArrayList<>(Problems.ofRelay(snapshot));
         for (ChildSummary child : snapshot.children()) {
-            List<Problems.Problem> found = finder.of(child);
+            List<Problems.Problem> found = finder.of(child, snapshot.status());
             health.put(child.name(), Problems.health(child, found));
             problems.addAll(found);
         }
+        snapshot.status().problems().forEach(problem -> problems.add(Problems.reported(problem)));
         return problems.stream()
                 .distinct()
                 .sorted(Problems.MOST_URGENT_FIRST)

@@ -25,7 +25,7 @@ final class Problems {
         /** Returns the values of the template {@code problem}. */
         Model model() {
             return new Model()
-                    .with("key", badge.label() + " " + url)
+                    .with("key", badge.label() + " " + (url.isEmpty() && !cause.isEmpty() ? title : url))
                     .with("badge", badge.model())
                     .with("title", title)
                     .with("cause", Formats.shortened(cause, 500))
@@ -85,7 +85,26 @@ final class Problems {
         return problems;
     }
 
-    List<Problem> of(ChildSummary child) {
+    static Problem reported(Status.Problem problem) {
+        return new Problem(
+                problem.severity() == Status.Severity.ERROR ? Badge.bad("Error") : Badge.warn("Warning"),
+                problem.subject() + ": " + problem.kind().replace('_', ' '),
+                problem.cause(),
+                problem.remedy(),
+                "",
+                "");
+    }
+
+    /** Returns the problems of a child, including those that were reported with its name as their subject. */
+    List<Problem> of(ChildSummary child, Status status) {
+        List<Problem> problems = new ArrayList<>(of(child));
+        status.problems().stream()
+                .filter(problem -> problem.subject().equals(child.name()))
+                .forEach(problem -> problems.add(reported(problem)));
+        return problems;
+    }
+
+    private List<Problem> of(ChildSummary child) {
         List<Problem> problems = new ArrayList<>();
         if (!child.is(Children.State.DETACHED)) {
             try {

@@ -22,6 +22,7 @@ grant ${roles}_appender to ${roles}_runner;
 grant usage on schema ${schema} to ${roles}_reader;
 grant select on ${schema}.lag, ${schema}.divergence, ${schema}.audit, ${schema}.blockers, ${schema}.progress, ${schema}.backlog
    to ${roles}_reader;
+grant select on ${schema}.problem to ${roles}_reader;
 grant execute on function ${schema}.span to ${roles}_reader;
 
 -- An appender appends events and finds entities. The first runner to start stores the streams and children.
@@ -29,6 +30,7 @@ grant select on ${schema}.flyway_schema_history, ${schema}.stream, ${schema}.att
 grant select, insert, update on ${schema}.entity to ${roles}_appender;
 grant select, insert on ${schema}.event to ${roles}_appender;
 grant insert on ${schema}.outbox to ${roles}_appender;
+grant select, insert, update, delete on ${schema}.problem to ${roles}_appender;
 grant usage on all sequences in schema ${schema} to ${roles}_appender;
 grant execute on all functions in schema ${schema} to ${roles}_appender;
 

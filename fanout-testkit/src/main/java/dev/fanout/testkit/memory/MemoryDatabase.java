@@ -47,6 +47,7 @@ public final class MemoryDatabase {
     final PredecessorTable predecessors = new PredecessorTable(undoLog, cursors, layout);
     final ParkedTable parked = new ParkedTable(undoLog);
     final ProgressTable progress = new ProgressTable(undoLog);
+    final ProblemTable problems = new ProblemTable(undoLog);
     final QueueTable queues = new QueueTable(undoLog);
     final ClaimTable claims = new ClaimTable(undoLog, queues);
     final RebuildTable rebuilds = new RebuildTable(undoLog);

@@ -55,7 +55,8 @@ final class MemoryDistances implements Distances {
                     database.layout.layout().attachments().stream()
                             .filter(child -> !child.paused())
                             .map(this::hosts)
-                            .toList());
+                            .toList(),
+                    database.problems.current(now));
         });
     }
 
@@ -211,6 +212,22 @@ final class MemoryDistances implements Distances {
         nodeConnection.writeAsync(() -> {
             Instant now = database.clock.instant();
             failures.stream().filter(this::isAttached).forEach(failed -> database.progress.failed(failed, now));
+            return true;
+        });
+    }
+
+    @Override
+    public void report(Status.Problem problem, Duration validFor) {
+        nodeConnection.writeAsync(() -> {
+            database.problems.report(problem, database.clock.instant().plus(validFor));
+            return true;
+        });
+    }
+
+    @Override
+    public void resolve(String kind, String subject) {
+        nodeConnection.writeAsync(() -> {
+            database.problems.resolve(kind, subject);
             return true;
         });
     }

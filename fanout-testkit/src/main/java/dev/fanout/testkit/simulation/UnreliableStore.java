@@ -4,6 +4,7 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.ParkedEntity;
+import dev.fanout.Status;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Claims;
@@ -299,6 +300,16 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
             @Override
             public void failed(List<Failed> failures) {
                 connection.write(() -> distances.failed(failures));
+            }
+
+            @Override
+            public void report(Status.Problem problem, Duration validFor) {
+                connection.write(() -> distances.report(problem, validFor));
+            }
+
+            @Override
+            public void resolve(String kind, String subject) {
+                connection.write(() -> distances.resolve(kind, subject));
             }
         };
     }

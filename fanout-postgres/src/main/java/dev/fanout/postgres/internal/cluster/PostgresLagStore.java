@@ -23,7 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads lag and status from the public monitoring views, and stores the latest failures. */
+/** Reads lag and status from the public monitoring views, and stores the latest failures and reported problems. */
 public final class PostgresLagStore implements Distances {
 
     private final StoreContext storeContext;
@@ -44,9 +44,11 @@ public final class PostgresLagStore implements Distances {
     }
 
     private Reading read(Connection connection) throws SQLException {
-        try (PreparedStatement statement =
-                        connection.prepareStatement(statements.chain("jdbc/plan-by-index", "cluster/read-lag"));
-                ResultSet row = MultiResults.of(statement).skip(1).rows()) {
+        try (PreparedStatement statement = connection.prepareStatement(
+                statements.chain("jdbc/plan-by-index", "cluster/read-problems", "cluster/read-lag"))) {
+            MultiResults results = MultiResults.of(statement).skip(1);
+            List<Status.Problem> problems = results.all(PostgresLagStore::problem);
+            ResultSet row = results.skip(1).rows();
             List<Lane> lanes = new ArrayList<>();
             List<Place> places = new ArrayList<>();
             List<Hosts> hosts = new ArrayList<>();
@@ -63,8 +65,17 @@ public final class PostgresLagStore implements Distances {
                     }
                 }
             }
-            return new Reading(lanes, places, historyFrom, hosts);
+            return new Reading(lanes, places, historyFrom, hosts, problems);
         }
+    }
+
+    private static Status.Problem problem(ResultSet row) throws SQLException {
+        return new Status.Problem(
+                row.getString("kind"),
+                row.getString("subject"),
+                Status.Severity.valueOf(row.getString("severity")),
+                row.getString("cause"),
+                row.getString("remedy"));
     }
 
     private static Lane lane(ResultSet row) throws SQLException {
@@ -142,6 +153,38 @@ public final class PostgresLagStore implements Distances {
                         .add(failures.stream().mapToInt(Failed::attachment).toArray())
                         .add(failures.stream().mapToInt(Failed::partition).toArray())
                         .addCauses(failures.stream().map(Failed::cause).toArray(String[]::new));
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public void report(Status.Problem problem, Duration validFor) {
+        transactions.run("reporting a problem", (connection, opening, openingResults) -> {
+            String sql = statements.chain(opening, "cluster/report-problem", "cluster/remove-expired-problems");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(problem.kind())
+                        .addCause(problem.subject())
+                        .add(problem.severity().name())
+                        .addCause(problem.cause())
+                        .addCause(problem.remedy())
+                        .add(validFor.toMillis());
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public void resolve(String kind, String subject) {
+        transactions.run("resolving a problem", (connection, opening, openingResults) -> {
+            String sql = statements.chain(opening, "cluster/resolve-problem");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .addCause(kind)
+                        .addCause(subject);
                 return statement.execute();
             }
         });

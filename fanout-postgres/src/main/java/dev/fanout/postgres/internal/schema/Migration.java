@@ -44,6 +44,7 @@ record Migration(String version, String script, int checksum) {
         "V13__erasure.sql",
         "V14__repartitioning.sql",
         "V15__operator_requests.sql",
+        "V16__problems.sql",
     };
 
     static List<Migration> all() {

@@ -23,6 +23,9 @@ final class StatusReport {
     Map<String, Object> summary() {
         Map<String, Object> report = new LinkedHashMap<>();
         report.put("healthy", status.isHealthy());
+        report.put(
+                "problems",
+                status.problems().stream().map(StatusReport::problem).toList());
         report.put("listenDown", status.deaf());
         report.put("outbox", lag(status.lanes().stream().map(Status.Lane::lag).toList()));
         Map<String, Object> children = new LinkedHashMap<>();
@@ -54,6 +57,16 @@ final class StatusReport {
         return status.allChildren().stream()
                 .sorted(Comparator.comparingInt(Status.Child::partition))
                 .collect(Collectors.groupingBy(Status.Child::child, TreeMap::new, Collectors.toList()));
+    }
+
+    private static Map<String, Object> problem(Status.Problem problem) {
+        Map<String, Object> report = new LinkedHashMap<>();
+        report.put("kind", problem.kind());
+        report.put("subject", problem.subject());
+        report.put("severity", problem.severity().name());
+        report.put("cause", problem.cause());
+        report.put("remedy", problem.remedy());
+        return report;
     }
 
     private static Map<String, Object> lane(Status.Lane lane) {

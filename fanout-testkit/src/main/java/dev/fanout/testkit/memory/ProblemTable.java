@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.memory;
+
+import dev.fanout.Status.Problem;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Holds the reported problems. */
+final class ProblemTable {
+
+    private record Key(String kind, String subject) {}
+
+    private record Row(Problem problem, Instant expiresAt) {}
+
+    private final Map<Key, Row> rows = new HashMap<>();
+    private final UndoLog undoLog;
+
+    ProblemTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
+    }
+
+    void report(Problem problem, Instant expiresAt) {
+        undoLog.put(rows, new Key(problem.kind(), problem.subject()), new Row(problem, expiresAt));
+    }
+
+    void resolve(String kind, String subject) {
+        undoLog.removeIf(rows, new Key(kind, subject)::equals);
+    }
+
+    List<Problem> current(Instant now) {
+        return rows.values().stream()
+                .filter(row -> row.expiresAt().isAfter(now))
+                .map(Row::problem)
+                .toList();
+    }
+}
