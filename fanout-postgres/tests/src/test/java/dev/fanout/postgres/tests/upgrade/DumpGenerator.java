@@ -15,13 +15,9 @@ import dev.fanout.Queue;
 import dev.fanout.postgres.tests.upgrade.StockApplication.Part;
 import dev.fanout.testkit.PostgresServer;
 import dev.fanout.testkit.TestDatabase;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -45,7 +41,6 @@ final class DumpGenerator {
 
     /** Takes the output directory. Needs {@code pg_dump} of the server's major version on the path. */
     public static void main(String[] args) throws Exception {
-        Path directory = Files.createDirectories(Path.of(args[0]));
         try (PostgresServer server = PostgresServer.start();
                 TestDatabase database = server.createDatabase();
                 HikariDataSource pool = database.pool(16)) {
@@ -55,14 +50,11 @@ final class DumpGenerator {
             try (Fanout<Connection> appender = StockApplication.build(pool, (child, event) -> Outcome.applied())) {
                 last = appendVersion(appender, 3);
             }
-            Files.writeString(directory.resolve("released.sql"), dump(database));
-            Files.writeString(directory.resolve("released.properties"), """
-                    # Written by DumpGenerator together with released.sql. Do not edit.
-                    dumpedAt=%s
-                    token=%s
-                    filter=%s
-                    """.formatted(
-                            Instant.now(), last.token(), StockApplication.NORTH.json()));
+            Dump.write(
+                    database,
+                    Path.of(args[0]),
+                    "released",
+                    List.of("token=" + last.token(), "filter=" + StockApplication.NORTH.json()));
         }
         // The stalled rebuild still holds its threads.
         System.exit(0);
@@ -135,26 +127,5 @@ final class DumpGenerator {
                         .event("part.counted", new Part(part % 2 == 0 ? "north" : "south", 10 * version)))
                 .toList();
         return fanout.inTransaction(tx -> fanout.append(tx, batch)).get(PARTS - 1);
-    }
-
-    private static String dump(TestDatabase database) throws IOException, InterruptedException {
-        ProcessBuilder command = new ProcessBuilder(
-                        "pg_dump",
-                        "--rows-per-insert=100",
-                        "--no-owner",
-                        "--no-privileges",
-                        "--username=" + database.user(),
-                        database.jdbcUrl().replaceAll("^jdbc:|\\?.*", ""))
-                .redirectError(ProcessBuilder.Redirect.INHERIT);
-        command.environment().put("PGPASSWORD", database.password());
-        command.environment().put("PGTZ", "UTC");
-        Process process = command.start();
-        String script = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as("exit status of pg_dump").isZero();
-        // Drops pg_dump's section comments, and the two commands that only psql understands.
-        return "-- Written by DumpGenerator with the released jars. Do not edit.\n"
-                + script.replaceAll("(?m)^\\\\(un)?restrict .*\n", "")
-                        .replaceAll("(?m)^--\n-- .*\n--\n", "")
-                        .replaceAll("\n{3,}", "\n\n");
     }
 }

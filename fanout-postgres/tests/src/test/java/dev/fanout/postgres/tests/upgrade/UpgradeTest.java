@@ -17,26 +17,18 @@ import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.PostgresServer;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Properties;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Opens a dump that the released version wrote. {@link DumpGenerator} describes its contents. */
+/** Opens a dump of schema V7 that the first release wrote. {@link DumpGenerator} describes its contents. */
 @FanoutTest
 class UpgradeTest {
 
@@ -45,21 +37,11 @@ class UpgradeTest {
     /** The age of the dump when it is opened: past every lease and the delay, and well within the retention. */
     private static final Duration AGE = StockApplication.DELAY.multipliedBy(2);
 
-    private static final Pattern TIMESTAMP = Pattern.compile("(20\\d\\d-\\d\\d-\\d\\d) (\\d\\d:\\d\\d:[\\d.]+)\\+00");
-
-    private static final String VIEW_COLUMNS = """
-            select c.relname || ' ' || a.attnum || ' ' || a.attname || ' ' || format_type(a.atttypid, a.atttypmod)
-              from pg_class c join pg_attribute a on a.attrelid = c.oid
-             where c.relnamespace = 'fanout'::regnamespace and c.relkind = 'v' and a.attnum > 0""";
-
-    private static final String CHECKSUMS =
-            "select version || ' ' || checksum from fanout.flyway_schema_history where version is not null";
-
     private static final List<String> ALL_EVENTS = events(1);
     private static final List<String> NORTH_EVENTS = events(2);
 
     private final PostgresServer server;
-    private final Properties released = new Properties();
+    private Properties released;
     private TestDatabase database;
 
     UpgradeTest(PostgresServer server) {
@@ -68,13 +50,8 @@ class UpgradeTest {
 
     @BeforeEach
     void loadDump() throws IOException, SQLException {
-        released.load(new StringReader(resource("released.properties")));
         database = server.createDatabase();
-        try (Connection connection = database.connect();
-                Statement statement = connection.createStatement()) {
-            statement.setEscapeProcessing(false);
-            statement.execute(shiftTimestamps(resource("released.sql")));
-        }
+        released = Dump.load(database, "released", AGE);
     }
 
     @AfterEach
@@ -123,22 +100,6 @@ class UpgradeTest {
                 Total total = StockApplication.STOCK.total(connection, site).orElseThrow();
                 assertThat(total.count()).isEqualTo(4);
                 assertThat(total.sum()).isEqualByComparingTo("120");
-            }
-        }
-    }
-
-    @Test
-    void released_views_and_migrations_are_unchanged_after_an_upgrade_and_in_a_new_database() {
-        List<String> columns = database.column(VIEW_COLUMNS);
-        List<String> checksums = database.column(CHECKSUMS);
-        assertThat(columns).anyMatch(column -> column.startsWith("lag "));
-        assertThat(checksums).hasSize(7);
-
-        try (TestDatabase fresh = server.createDatabase()) {
-            for (TestDatabase migrated : List.of(database, fresh)) {
-                open(migrated).close();
-                assertThat(migrated.column(VIEW_COLUMNS)).containsAll(columns);
-                assertThat(migrated.column(CHECKSUMS)).containsAll(checksums);
             }
         }
     }
@@ -198,24 +159,5 @@ class UpgradeTest {
                 .boxed()
                 .flatMap(part -> IntStream.rangeClosed(1, 3).mapToObj(version -> "p" + part + "@" + version))
                 .toList();
-    }
-
-    /** Moves all timestamps by the same amount, so that the dump has the same age on whatever date the test runs. */
-    private String shiftTimestamps(String dump) {
-        Duration shift = Duration.between(
-                        Instant.parse(released.getProperty("dumpedAt")),
-                        Instant.now().minus(AGE))
-                .truncatedTo(ChronoUnit.SECONDS);
-        return TIMESTAMP
-                .matcher(dump)
-                .replaceAll(match -> Instant.parse(match.group(1) + "T" + match.group(2) + "Z")
-                        .plus(shift)
-                        .toString());
-    }
-
-    private static String resource(String name) throws IOException {
-        try (InputStream in = Objects.requireNonNull(UpgradeTest.class.getResourceAsStream(name), name)) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
     }
 }

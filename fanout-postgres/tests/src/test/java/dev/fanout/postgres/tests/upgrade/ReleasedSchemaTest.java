@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Fanout;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.PostgresServer;
+import dev.fanout.testkit.TestDatabase;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Compares the schema of each release with the current one. Additions pass. */
+@FanoutTest
+class ReleasedSchemaTest {
+
+    private static final String VIEW_COLUMNS = """
+            select c.relname || ' ' || a.attnum || ' ' || a.attname || ' ' || format_type(a.atttypid, a.atttypmod)
+              from pg_class c join pg_attribute a on a.attrelid = c.oid
+             where c.relnamespace = 'fanout'::regnamespace and c.relkind = 'v' and a.attnum > 0""";
+
+    /** One row per input parameter, so that a new optional parameter passes. */
+    private static final String FUNCTION_PARAMETERS = """
+            select concat_ws(' ', p.proname, a.position, p.proargnames[a.position], format_type(a.type, null),
+                             case when a.position > p.pronargs - p.pronargdefaults then 'optional' end)
+              from pg_proc p left join unnest(p.proargtypes) with ordinality a(type, position) on true
+             where p.pronamespace = 'fanout'::regnamespace and p.prorettype <> 'trigger'::regtype""";
+
+    private static final String CHECKSUMS =
+            "select version || ' ' || checksum from fanout.flyway_schema_history where version is not null";
+
+    @ParameterizedTest
+    @CsvSource({"released, 7", "customers, 15"})
+    void views_functions_and_migrations_are_unchanged_after_an_upgrade_and_in_a_new_database(
+            String dump, int version, PostgresServer server) throws Exception {
+        try (TestDatabase upgraded = server.createDatabase();
+                TestDatabase fresh = server.createDatabase()) {
+            Dump.load(upgraded, dump, Duration.ofHours(1));
+            List<String> columns = upgraded.column(VIEW_COLUMNS);
+            List<String> parameters = upgraded.column(FUNCTION_PARAMETERS);
+            List<String> checksums = upgraded.column(CHECKSUMS);
+            assertThat(columns).anyMatch(column -> column.startsWith("lag "));
+            assertThat(parameters).isNotEmpty();
+            assertThat(checksums).hasSize(version);
+
+            for (TestDatabase migrated : List.of(upgraded, fresh)) {
+                Fanout.builder(PostgresStore.of(migrated.pool(4))).build().close();
+                assertThat(migrated.column(VIEW_COLUMNS)).containsAll(columns);
+                assertThat(migrated.column(FUNCTION_PARAMETERS)).containsAll(parameters);
+                assertThat(migrated.column(CHECKSUMS)).containsAll(checksums);
+            }
+        }
+    }
+}
