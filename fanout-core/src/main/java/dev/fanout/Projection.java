@@ -4,6 +4,7 @@ package dev.fanout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * Writes events to an external store, such as a search index, a cache, a graph database or another service.
@@ -56,6 +57,36 @@ public interface Projection {
      */
     default void reset() throws Exception {
         throw new FanoutException(getClass().getName() + " cannot empty its store: override reset()");
+    }
+
+    /**
+     * Identifies the current life of the derived store, so that fanout notices when the store was emptied or recreated.
+     * Return a value that is kept in the store and disappears with its data: the UUID of a search index, or a random
+     * token that this method writes if there is none. Every node must get the same value, also after a restart.
+     *
+     * <p>fanout calls this before a partition's first delivery on a node, and then about every five seconds while the
+     * child runs, even if no event arrives. It records the first id. If a later id differs, the child {@linkplain
+     * Children.Child#needsRebuild() needs a rebuild}, and the status shows the error {@code store_emptied} until the
+     * child is rebuilt. Delivery continues. A rebuild or a reattachment discards the recorded id, so {@link #reset()} may
+     * change it.
+     *
+     * <ul>
+     *   <li>If the store does not exist and {@code apply} would create it, create it here and return its id.
+     *   <li>If the store is gone and this projection does not recreate it, return a constant such as {@code "missing"}.
+     *   <li>If the store cannot be read, throw. The status shows the warning {@code store_unchecked}, and delivery
+     *       continues.
+     * </ul>
+     *
+     * <p>With {@link Generations}, each projection identifies its own generation: override this method in the declared
+     * projection, which is generation 0, and in those that {@code open} returns. A projection that wraps another must
+     * forward this method. Calls may run concurrently with each other and with {@code apply}, and are interrupted after
+     * {@link Settings#handlerTimeout()}.
+     *
+     * @return the id, of up to 200 characters; or empty, the default, if this projection never identifies its store
+     * @throws Exception if the store cannot be read; the call is repeated
+     */
+    default Optional<String> storeId() throws Exception {
+        return Optional.empty();
     }
 
     private Outcome outcomeOf(Event event) {

@@ -25,7 +25,8 @@ public interface Rebuilds<T> {
     enum Option {
         /**
          * Rebuilds blue/green: backfills a new generation while the active one serves reads. The projection must
-         * implement {@link Generations}.
+         * implement {@link Generations}. The child does not switch to a generation that lacks events of the active one
+         * because they were parked, discarded or lost, unless {@linkplain Rebuilds#forceSwitch forced}.
          */
         BESIDE,
         /**
@@ -103,6 +104,21 @@ public interface Rebuilds<T> {
      * @return false if no rebuild was running
      */
     boolean cancel(String child);
+
+    /**
+     * Lets the running blue/green rebuild switch although its new generation lacks events that the serving one has
+     * applied. Without this call, such a rebuild stays in {@link Rebuild.State#FILLING}, {@link Rebuild#cause()} says
+     * why, and the status shows the warning {@code switch_blocked}.
+     *
+     * <p>The switch still waits for the backfill to end, and then drops the serving generation. Parked entities stay
+     * parked. If events were discarded or lost, the child needs another rebuild.
+     *
+     * @param child the child's name
+     * @return false if no blue/green rebuild of the child is waiting to switch
+     */
+    default boolean forceSwitch(String child) {
+        throw new UnsupportedOperationException("this implementation cannot force a switch");
+    }
 
     /**
      * Appends one event for each row of a table that predates fanout, so that an existing service can adopt it. Each

@@ -61,6 +61,32 @@ public interface History {
     boolean cancel(String child);
 
     /**
+     * Lets a side-by-side rebuild switch although its generation is incomplete; see {@link #proceed}. The default throws
+     * {@link UnsupportedOperationException}.
+     *
+     * @param child the child's name
+     * @return false unless the child has a side-by-side rebuild in {@link State#FILLING}
+     */
+    default boolean forceSwitch(String child) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " cannot force a switch: implement History.forceSwitch");
+    }
+
+    /**
+     * Compares the {@linkplain dev.fanout.Projection#storeId() id of a derived store} with the first one that was given
+     * for the attachment's epoch. If they differ, the attachment counts as having missed records, and {@link
+     * Distances#read} includes the problem {@code store_emptied} until the epoch ends. Does nothing if the epoch has
+     * ended. The default does nothing.
+     *
+     * @param attachment the attachment that writes to the derived store
+     * @param storeId the id
+     * @return whether the id differs from the first
+     */
+    default boolean checkStoreId(Layout.Attachment attachment, String storeId) {
+        return false;
+    }
+
+    /**
      * Reads the latest rebuild of a child.
      *
      * @param child the child's name
@@ -125,7 +151,8 @@ public interface History {
      * rebuild moves to {@link State#DROPPING} once the new attachment has caught up in every partition in which the old
      * one has examined a record. In one transaction, the new attachment takes the old one's name and the old one is
      * removed. Events parked by both attachments then count as new instead of replays, because their one-time side
-     * effects have not run.
+     * effects have not run. Unless {@linkplain #forceSwitch forced}, the rebuild instead stores a cause and stays in its
+     * state if the new attachment has missed records, or has parked or discarded an event that the old one has applied.
      * <li>From {@link State#COMPARING} to {@link State#DROPPING}. The new generation's attachment ends, and the child
      * is marked as needing a rebuild if {@link #blame} was called.
      * <li>From {@link State#DROPPING} to {@link State#DONE} or {@link State#CANCELLED}.

@@ -7,6 +7,7 @@ import dev.fanout.Projection;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 
 /**
@@ -44,6 +45,11 @@ public final class Redelivery implements Projection {
     @Override
     public void reset() throws Exception {
         projection.reset();
+    }
+
+    @Override
+    public Optional<String> storeId() throws Exception {
+        return projection.storeId();
     }
 
     /** {@return the events acknowledged so far, in delivery order} */

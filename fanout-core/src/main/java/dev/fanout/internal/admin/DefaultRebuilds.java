@@ -171,6 +171,11 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     }
 
     @Override
+    public boolean forceSwitch(String child) {
+        return known(child).forceSwitch(child);
+    }
+
+    @Override
     public Progress importBaseline(String name, Baseline<T> rows, Consumer<? super Progress> watcher) throws Exception {
         Objects.requireNonNull(rows, "rows");
         Objects.requireNonNull(watcher, "watcher");

@@ -34,6 +34,7 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -51,8 +52,27 @@ public record RebuildWorkerFactory<T>(
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(RebuildWorkerFactory.class);
 
-    /** Wraps a partition's cursor in a worker that first runs any pending backfill. */
+    /** Wraps a partition's cursor in a worker that first runs any pending backfill, and checks the derived store's id. */
     public Worker withBackfill(
+            Worker cursor,
+            Lease lease,
+            Resource.PartitionResource<T> child,
+            ChildRuntime<T> childRuntime,
+            CursorContext cursorContext,
+            Supplier<Layout> layout) {
+        Worker delivery = backfillThenCursor(cursor, lease, child, childRuntime, cursorContext, layout);
+        Projection generation = childRuntime.spec().projection();
+        if (generation == null || !StoreCheckWorker.identifiesStore(child.spec().projection())) {
+            return delivery;
+        }
+        BooleanSupplier emptying = () -> layout.get()
+                .filling(child.attachment())
+                .filter(rebuild -> rebuild.state() == Rebuild.State.EMPTYING)
+                .isPresent();
+        return new StoreCheckWorker(delivery, generation, lease, child, emptying, store, cursorContext);
+    }
+
+    private Worker backfillThenCursor(
             Worker cursor,
             Lease lease,
             Resource.PartitionResource<T> child,

@@ -14,6 +14,7 @@ import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
@@ -29,10 +30,16 @@ final class ShadowCursorWorker implements Worker {
 
     private static final long POLL_INTERVAL = Duration.ofMillis(100).toNanos();
 
+    private static final long REQUEST_POLL_INTERVAL = Duration.ofSeconds(1).toNanos();
+
     private final CursorWorker<?> worker;
     private final LogCache logCache;
+    private final Platform platform;
+    private long requestsPolledAt;
 
-    private ShadowCursorWorker(CursorWorker<?> worker, LogCache logCache) {
+    private ShadowCursorWorker(CursorWorker<?> worker, LogCache logCache, Platform platform) {
+        this.platform = platform;
+        this.requestsPolledAt = platform.nanoTime();
         this.worker = worker;
         this.logCache = logCache;
     }
@@ -56,7 +63,7 @@ final class ShadowCursorWorker implements Worker {
                 childRuntime,
                 cursorContext.with(logCache, cursorContext.settings()),
                 () -> {});
-        return new ShadowCursorWorker(worker, logCache);
+        return new ShadowCursorWorker(worker, logCache, cursorContext.platform());
     }
 
     @Override
@@ -64,9 +71,13 @@ final class ShadowCursorWorker implements Worker {
         return worker.name();
     }
 
-    /** Polls, because nothing signals this worker when the serving cursor advances. */
+    /** Polls, because nothing signals this worker when the serving cursor advances or a requeue is requested. */
     @Override
     public NextStep step() throws Exception {
+        if (platform.nanoTime() - requestsPolledAt >= REQUEST_POLL_INTERVAL) {
+            requestsPolledAt = platform.nanoTime();
+            worker.parkedRequestArrived();
+        }
         logCache.clear();
         NextStep nextStep = worker.step();
         return nextStep.nanos() > POLL_INTERVAL ? new NextStep(POLL_INTERVAL, nextStep.idle()) : nextStep;

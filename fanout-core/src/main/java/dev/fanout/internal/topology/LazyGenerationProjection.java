@@ -12,6 +12,7 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -145,6 +146,11 @@ public abstract sealed class LazyGenerationProjection<P> {
         @Override
         public void reset() throws Exception {
             opened().reset();
+        }
+
+        @Override
+        public Optional<String> storeId() throws Exception {
+            return opened().storeId();
         }
     }
 

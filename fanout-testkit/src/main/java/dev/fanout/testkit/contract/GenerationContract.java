@@ -20,6 +20,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Parked.Wish;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -86,12 +87,82 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         complete(running(), backfilling, 0);
         complete(running(), take("child/search@1/1"), 1);
         assertThat(history.proceed(take("rebuild/search"), running(), State.FILLING))
+                .as("only the child has applied version 1")
+                .isFalse();
+        assertThat(history.forceSwitch("search")).isTrue();
+        assertThat(history.proceed(takeFree("rebuild/search"), running(), State.FILLING))
                 .isTrue();
         assertThat(parked(generation))
                 .containsExactly(
                         replays.get(0).event(),
                         replays.get(1).event(),
                         records.get(2).event());
+    }
+
+    @Test
+    void a_generation_that_has_discarded_an_event_of_the_child_switches_only_if_forced() throws Exception {
+        deliverAhead();
+        history.begin(BESIDE);
+        Attachment generation = stored("search@1").attachment();
+        Lease backfilling = take("child/search@1/0");
+        store.cursors()
+                .advance(parking(
+                        backfilling, generation, 0, List.of(new Aside(entityNo(), 1, Aside.OF_HISTORY + 1, true))));
+        complete(running(), backfilling, 0);
+        complete(running(), take("child/search@1/1"), 1);
+        Lease lease = take("rebuild/search");
+        assertThat(history.proceed(lease, running(), State.FILLING)).isFalse();
+        assertThat(latest().cause().orElseThrow()).contains("has parked").endsWith("first failure: no");
+        assertThat(problems()).containsExactly("switch_blocked search");
+
+        store.parked().request(generation, Optional.empty(), Wish.DISCARD);
+        assertThat(history.proceed(lease, running(), State.FILLING)).isFalse();
+        assertThat(latest().cause().orElseThrow()).contains("has discarded");
+
+        assertThat(history.forceSwitch("search")).isTrue();
+        assertThat(history.proceed(lease, running(), State.FILLING)).isTrue();
+        assertThat(stored("search").needsRebuild()).isTrue();
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void a_generation_whose_store_was_emptied_does_not_switch() {
+        history.begin(BESIDE);
+        Attachment generation = stored("search@1").attachment();
+        history.checkStoreId(generation, "first");
+        history.checkStoreId(generation, "second");
+        complete(running(), take("child/search@1/0"), 0);
+        complete(running(), take("child/search@1/1"), 1);
+        assertThat(history.proceed(take("rebuild/search"), running(), State.FILLING))
+                .isFalse();
+        assertThat(problems()).containsExactlyInAnyOrder("store_emptied search@1", "switch_blocked search");
+
+        history.cancel("search");
+        assertThat(problems()).isEmpty();
+        assertThat(stored("search").needsRebuild()).isFalse();
+    }
+
+    @Test
+    void a_changed_store_id_marks_the_child_until_its_epoch_ends() {
+        Attachment child = stored("search").attachment();
+        assertThat(history.checkStoreId(child, "first")).isFalse();
+        assertThat(history.checkStoreId(child, "first")).isFalse();
+        assertThat(problems()).isEmpty();
+        assertThat(history.checkStoreId(child, "second")).isTrue();
+        assertThat(history.checkStoreId(child, "first")).isFalse();
+        assertThat(stored("search").needsRebuild()).isTrue();
+        assertThat(problems()).containsExactly("store_emptied search");
+
+        history.begin(IN_PLACE);
+        assertThat(history.checkStoreId(child, "stale")).isFalse();
+        assertThat(history.checkStoreId(stored("search").attachment(), "third")).isFalse();
+        assertThat(problems()).isEmpty();
+    }
+
+    private List<String> problems() {
+        return store.distances().read().problems().stream()
+                .map(problem -> problem.kind() + " " + problem.subject())
+                .toList();
     }
 
     private List<Event> parked(Attachment attachment) {

@@ -19,6 +19,7 @@ import dev.fanout.testkit.memory.LogTable.LogRow;
 import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -56,8 +57,14 @@ final class MemoryDistances implements Distances {
                             .filter(child -> !child.paused())
                             .map(this::hosts)
                             .toList(),
-                    database.problems.current(now));
+                    problems(now));
         });
+    }
+
+    private List<Status.Problem> problems(Instant now) {
+        List<Status.Problem> problems = new ArrayList<>(database.problems.current(now));
+        problems.addAll(database.rebuilds.problems(database.layout.layout().attachments()));
+        return problems;
     }
 
     private Hosts hosts(Attachment child) {

@@ -175,6 +175,31 @@ final class MemoryHistory implements History {
         return running.isPresent();
     }
 
+    @Override
+    public boolean forceSwitch(String child) {
+        return nodeConnection.write(() -> {
+            Optional<RebuildRow> waiting = running(child).filter(RebuildRow::awaitsSwitch);
+            waiting.ifPresent(run -> {
+                database.rebuilds.force(run.rebuild());
+                database.rebuilds.change(child, known -> known.withCause(Optional.empty()));
+            });
+            return waiting.isPresent();
+        });
+    }
+
+    @Override
+    public boolean checkStoreId(Attachment attachment, String storeId) {
+        return nodeConnection.write(() -> {
+            boolean differs =
+                    database.layout.layout().attachments().stream().anyMatch(one -> one.no() == attachment.no())
+                            && database.rebuilds.checkStoreId(attachment.no(), storeId);
+            if (differs) {
+                database.layout.markLoss(attachment);
+            }
+            return differs;
+        });
+    }
+
     private void endGeneration(RebuildRow run) {
         revokeLeases(backfilled(run));
         database.layout.removeGeneration(backfilled(run));
@@ -208,6 +233,10 @@ final class MemoryHistory implements History {
         Rebuilding rebuild = run.rebuild();
         List<Place> places = database.rebuilds.places(rebuild.no());
         List<ParkedEntity> parked = database.parked.list(rebuild.attachment(), Integer.MAX_VALUE, database.entities);
+        Optional<String> failure = parked.stream().map(ParkedEntity::cause).findFirst();
+        Optional<String> both = run.cause()
+                .filter(cause -> run.awaitsSwitch())
+                .flatMap(cause -> failure.map(first -> cause + "; first failure: " + first));
         return new Rebuild(
                 rebuild.child(),
                 rebuild.form(),
@@ -216,7 +245,7 @@ final class MemoryHistory implements History {
                 run.total(),
                 places.stream().mapToLong(Place::applied).sum(),
                 parked.size(),
-                run.cause().or(() -> parked.stream().map(ParkedEntity::cause).findFirst()),
+                both.or(run::cause).or(() -> failure),
                 Duration.between(run.began(), run.ended().orElse(now())),
                 run.ended());
     }
@@ -326,13 +355,18 @@ final class MemoryHistory implements History {
                 || partitions(old).stream().anyMatch(at -> rebuildCursors.isBehind(replacement, old, at.partition()))) {
             return false;
         }
+        Optional<String> blocker = rebuildCursors.switchBlocker(run.rebuild(), replacement);
+        database.rebuilds.change(old.child(), known -> known.withCause(blocker));
+        if (blocker.isPresent()) {
+            return false;
+        }
         revokeLeases(old);
         revokeLeases(replacement);
         database.parked.renew(replacement, old);
         rebuildCursors.inheritGates(
                 old, replacement, partitions(old), run.rebuild().effects());
         database.layout.replace(old, replacement);
-        database.layout.rebuilt(old, mayBeInconsistent(run));
+        database.layout.rebuilt(old, mayBeInconsistent(run) || database.rebuilds.hasDiscarded(run.rebuild()));
         return turn(run, State.DROPPING, old.generation());
     }
 

@@ -46,18 +46,19 @@ final class MemoryParked implements Parked {
 
     @Override
     public long request(Layout.Attachment attachment, Optional<EntityRef> entity, Wish action) {
-        return notifying(() -> submitRequest(attachment, entity, action));
+        return notifying(attachment, () -> submitRequest(attachment, entity, action));
     }
 
     @Override
     public long requestByCause(Layout.Attachment attachment, String cause, Wish action) {
-        return notifying(() -> database.parked.requestByCause(attachment, cause, action));
+        return notifying(attachment, () -> database.parked.requestByCause(attachment, cause, action));
     }
 
-    private long notifying(LongSupplier request) {
+    private long notifying(Layout.Attachment attachment, LongSupplier request) {
         return nodeConnection.write(() -> {
             long affected = request.getAsLong();
             if (affected > 0) {
+                new RebuildCursors(database).recordDiscards(attachment);
                 database.wakes.requested();
             }
             return affected;

@@ -91,6 +91,15 @@ final class ParkedTable {
         return entities.containsKey(new ParkedKey(attachment.no(), entity));
     }
 
+    /** Returns the numbers of the parked entities: all, or those with a pending discard. */
+    List<Long> entities(Layout.Attachment attachment, boolean onlyDiscards) {
+        return rows(attachment)
+                .filter(row -> !onlyDiscards
+                        || (row.requestCount() != null && row.requestCount().action() == Wish.DISCARD))
+                .map(row -> row.parkedKey().entity())
+                .toList();
+    }
+
     long highestEntity(Layout.Attachment attachment) {
         return entities.keySet().stream()
                 .filter(parkedKey -> parkedKey.attachment() == attachment.no())

@@ -2,11 +2,14 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.rebuild.RebuildProblems;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.StreamPartition;
 import java.util.List;
+import java.util.Optional;
 
 /** Relates the cursors of a rebuild's attachment to those of the child that it replaces. */
 record RebuildCursors(MemoryDatabase database) {
@@ -42,6 +45,34 @@ record RebuildCursors(MemoryDatabase database) {
         Cursor current = database.cursors.cursor(old, partition);
         return hasMoved(current)
                 && database.cursors.cursor(generation, partition).position() < current.position();
+    }
+
+    /** Returns why a blue/green rebuild must not switch to its generation. */
+    Optional<String> switchBlocker(Rebuilding rebuild, Attachment generation) {
+        if (database.rebuilds.isForced(rebuild)) {
+            return Optional.empty();
+        }
+        return RebuildProblems.switchBlocker(
+                rebuild,
+                database.layout.hasMissed(generation.no()),
+                database.rebuilds.hasDiscarded(rebuild),
+                lacksAny(generation, database.parked.entities(generation, false)));
+    }
+
+    /** Marks a new generation that is about to discard an event that the serving one has applied. */
+    void recordDiscards(Attachment attachment) {
+        if (attachment.isCopy() && lacksAny(attachment, database.parked.entities(attachment, true))) {
+            database.rebuilds.markDiscarded(attachment);
+        }
+    }
+
+    private boolean lacksAny(Attachment generation, List<Long> entities) {
+        return database.layout.layout().attachment(generation.declared()).stream()
+                .anyMatch(serving -> entities.stream()
+                        .anyMatch(entity -> database.cursors
+                                        .gate(serving, entity)
+                                        .orElse(0)
+                                > database.cursors.gate(generation, entity).orElse(0)));
     }
 
     /**

@@ -3,11 +3,14 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuild.State;
+import dev.fanout.Status.Problem;
+import dev.fanout.internal.rebuild.RebuildProblems;
 import dev.fanout.spi.History.Beginning;
 import dev.fanout.spi.History.Place;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +25,13 @@ final class RebuildTable {
     private final Map<Integer, Instant> pruned = new HashMap<>();
     private final Map<Integer, Beginning> beginnings = new HashMap<>();
     private final Map<ProgressKey, Place> places = new HashMap<>();
+    /** The first id of each attachment's derived store, by attachment number. */
+    private final Map<Integer, StoreId> storeIds = new HashMap<>();
+    /** The blue/green rebuilds that may switch to an incomplete generation, by attachment number. */
+    private final Map<Integer, Boolean> forced = new HashMap<>();
+    /** The new generations that have discarded an event that the serving one has applied, by attachment number. */
+    private final Map<Integer, Boolean> discarded = new HashMap<>();
+
     private final UndoLog undoLog;
     private final Sequence numbers;
 
@@ -31,6 +41,8 @@ final class RebuildTable {
     }
 
     private record ProgressKey(int rebuild, int partition) {}
+
+    private record StoreId(String first, boolean changed) {}
 
     /** A rebuild, with the highest generation that the child's store has had and the data for its report. */
     record RebuildRow(
@@ -68,6 +80,10 @@ final class RebuildTable {
                     cancelled);
         }
 
+        boolean awaitsSwitch() {
+            return rebuild.form() == Form.BESIDE && rebuild.state() == State.FILLING;
+        }
+
         RebuildRow cancel() {
             return new RebuildRow(rebuild, maxGeneration, total, incarnation, began, ended, cause, true);
         }
@@ -83,6 +99,45 @@ final class RebuildTable {
 
     Optional<Beginning> beginning(int attachment) {
         return Optional.ofNullable(beginnings.get(attachment));
+    }
+
+    /** Records the first id of a derived store, and returns whether this one differs from it. */
+    boolean checkStoreId(int attachment, String id) {
+        StoreId known = storeIds.getOrDefault(attachment, new StoreId(id, false));
+        boolean differs = !known.first().equals(id);
+        undoLog.put(storeIds, attachment, new StoreId(known.first(), known.changed() || differs));
+        return differs;
+    }
+
+    void force(Rebuilding rebuild) {
+        undoLog.put(forced, rebuild.attachment(), true);
+    }
+
+    boolean isForced(Rebuilding rebuild) {
+        return forced.containsKey(rebuild.attachment());
+    }
+
+    void markDiscarded(Attachment generation) {
+        undoLog.put(discarded, generation.no(), true);
+    }
+
+    boolean hasDiscarded(Rebuilding rebuild) {
+        return discarded.containsKey(rebuild.attachment());
+    }
+
+    /** Returns the emptied stores of the given attachments, and the blue/green rebuilds that do not switch. */
+    List<Problem> problems(List<Attachment> attachments) {
+        List<Problem> problems = new ArrayList<>();
+        for (Attachment attachment : attachments) {
+            StoreId id = storeIds.get(attachment.no());
+            if (id != null && id.changed()) {
+                problems.add(RebuildProblems.storeEmptied(attachment.child()));
+            }
+        }
+        runs.forEach((child, run) -> run.cause()
+                .filter(cause -> run.awaitsSwitch())
+                .ifPresent(cause -> problems.add(RebuildProblems.switchBlocked(child, cause))));
+        return problems;
     }
 
     void pruned(int stream, Instant before) {

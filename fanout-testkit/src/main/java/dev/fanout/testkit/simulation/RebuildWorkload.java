@@ -70,8 +70,15 @@ final class RebuildWorkload {
         return options;
     }
 
-    /** Returns whether no rebuild is in progress. */
+    /** Returns whether no rebuild is in progress. Forces each switch that is blocked, as an operator would. */
     boolean isDone() {
+        for (Rebuild rebuild : inProgress()) {
+            if (rebuild.cause()
+                    .filter(cause -> cause.startsWith("not switching"))
+                    .isPresent()) {
+                cluster.appendOnlyNode().store().history().forceSwitch(rebuild.child());
+            }
+        }
         return inProgress().isEmpty();
     }
 

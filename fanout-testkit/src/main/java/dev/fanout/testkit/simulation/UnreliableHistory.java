@@ -7,6 +7,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.State;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.History;
+import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.StreamPartition;
@@ -45,6 +46,16 @@ record UnreliableHistory(History history, Connection connection, Runnable change
     @Override
     public boolean cancel(String child) {
         return change(() -> history.cancel(child));
+    }
+
+    @Override
+    public boolean forceSwitch(String child) {
+        return change(() -> history.forceSwitch(child));
+    }
+
+    @Override
+    public boolean checkStoreId(Attachment attachment, String storeId) {
+        return change(() -> history.checkStoreId(attachment, storeId));
     }
 
     @Override

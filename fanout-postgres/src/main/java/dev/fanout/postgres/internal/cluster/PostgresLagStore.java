@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.Status;
+import dev.fanout.internal.rebuild.RebuildProblems;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
@@ -44,10 +45,11 @@ public final class PostgresLagStore implements Distances {
     }
 
     private Reading read(Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(
-                statements.chain("jdbc/plan-by-index", "cluster/read-problems", "cluster/read-lag"))) {
+        try (PreparedStatement statement = connection.prepareStatement(statements.chain(
+                "jdbc/plan-by-index", "cluster/read-problems", "rebuild/read-rebuild-problems", "cluster/read-lag"))) {
             MultiResults results = MultiResults.of(statement).skip(1);
-            List<Status.Problem> problems = results.all(PostgresLagStore::problem);
+            List<Status.Problem> problems = new ArrayList<>(results.all(PostgresLagStore::problem));
+            problems.addAll(results.skip(1).all(PostgresLagStore::rebuildProblem));
             ResultSet row = results.skip(1).rows();
             List<Lane> lanes = new ArrayList<>();
             List<Place> places = new ArrayList<>();
@@ -76,6 +78,13 @@ public final class PostgresLagStore implements Distances {
                 Status.Severity.valueOf(row.getString("severity")),
                 row.getString("cause"),
                 row.getString("remedy"));
+    }
+
+    private static Status.Problem rebuildProblem(ResultSet row) throws SQLException {
+        String cause = row.getString("cause");
+        return cause == null
+                ? RebuildProblems.storeEmptied(row.getString("child"))
+                : RebuildProblems.switchBlocked(row.getString("child"), cause);
     }
 
     private static Lane lane(ResultSet row) throws SQLException {

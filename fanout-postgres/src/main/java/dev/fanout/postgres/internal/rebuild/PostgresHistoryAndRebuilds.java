@@ -17,6 +17,7 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.History;
+import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
@@ -60,6 +61,30 @@ public final class PostgresHistoryAndRebuilds implements History {
     @Override
     public boolean cancel(String child) {
         return transitions.cancel(child);
+    }
+
+    @Override
+    public boolean forceSwitch(String child) {
+        return connectionRunner.<Boolean, RuntimeException>transaction("forcing the switch of " + child, connection -> {
+            String sql = statements.chain("jdbc/begin-open", "rebuild/force-switch");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(child);
+                return MultiResults.of(statement).skip(1).any();
+            }
+        });
+    }
+
+    @Override
+    public boolean checkStoreId(Attachment attachment, String storeId) {
+        return connectionRunner.<Boolean, RuntimeException>transaction("checking a derived store's id", connection -> {
+            String sql = statements.chain("jdbc/begin-open", "rebuild/check-store-id");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).addCause(storeId).add(attachment.no());
+                try (ResultSet row = MultiResults.of(statement).skip(1).rows()) {
+                    return row.next() && row.getBoolean(1);
+                }
+            }
+        });
     }
 
     @Override

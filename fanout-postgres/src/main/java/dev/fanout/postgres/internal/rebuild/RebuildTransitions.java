@@ -4,6 +4,7 @@ package dev.fanout.postgres.internal.rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuild.State;
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.rebuild.RebuildProblems;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
@@ -24,6 +25,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -292,6 +294,9 @@ final class RebuildTransitions {
                 > MAX_SWITCH_LAG) {
             return checkLeaseOnly(lease);
         }
+        if (connectionRunner.autocommit("checking a new generation", connection -> isBlocked(connection, rebuild))) {
+            return checkLeaseOnly(lease);
+        }
         String channel = storeContext.channelNames().released();
         String generationName = Layout.Attachment.copyOf(rebuild.child(), rebuild.generation());
         try {
@@ -305,6 +310,10 @@ final class RebuildTransitions {
                         update(connection, "topology/raise-tokens", rebuild.child());
                         catchUp(connection, rebuild);
                         update(connection, "topology/raise-tokens", generationName);
+                        // MUST be checked again now that both have stopped: catching up may have parked events.
+                        if (switchBlocker(connection, rebuild).isPresent()) {
+                            throw new AbortTransition();
+                        }
                         update(connection, "rebuild/renew-parked", rebuild.no());
                         if (!rebuild.effects()) {
                             linkPredecessor(connection, serving, rebuild.attachment());
@@ -323,6 +332,30 @@ final class RebuildTransitions {
                     });
         } catch (AbortTransition abortTransition) {
             return checkLeaseOnly(lease);
+        }
+    }
+
+    /** Stores why the rebuild must not switch, and returns whether there is a reason. */
+    private boolean isBlocked(Connection connection, Rebuilding rebuild) throws SQLException {
+        Optional<String> blocker = switchBlocker(connection, rebuild);
+        try (PreparedStatement statement =
+                connection.prepareStatement(statements.get("rebuild/store-switch-blocker"))) {
+            Parameters.of(statement).add(blocker.orElse(null)).add(rebuild.no());
+            statement.execute();
+        }
+        return blocker.isPresent();
+    }
+
+    private Optional<String> switchBlocker(Connection connection, Rebuilding rebuild) throws SQLException {
+        try (PreparedStatement statement =
+                connection.prepareStatement(statements.get("rebuild/read-generation-gaps"))) {
+            Parameters.of(statement).add(rebuild.no());
+            try (ResultSet row = statement.executeQuery()) {
+                return row.next()
+                        ? RebuildProblems.switchBlocker(
+                                rebuild, row.getBoolean(1), row.getBoolean(2), row.getBoolean(3))
+                        : Optional.empty();
+            }
         }
     }
 

@@ -45,6 +45,7 @@ record Migration(String version, String script, int checksum) {
         "V14__repartitioning.sql",
         "V15__operator_requests.sql",
         "V16__problems.sql",
+        "V17__incomplete_stores.sql",
     };
 
     static List<Migration> all() {

@@ -2,7 +2,8 @@
 -- Parameters: 1 child · 2 rebuild number, or 0 for any
 -- Reads: rebuild; rebuild_place, a few rows for each partition; parked_entity of its attachment · Locks: nothing
 -- Index: rebuild_child_key, rebuild_place_pkey, parked_entity_pkey
-select r.form, r.state, coalesce(p.examined, 0), r.events, coalesce(p.applied, 0), b.parked, coalesce(r.cause, b.cause),
+select r.form, r.state, coalesce(p.examined, 0), r.events, coalesce(p.applied, 0), b.parked,
+       coalesce(case when r.state = 'FILLING' then r.cause || '; first failure: ' || b.cause end, r.cause, b.cause),
        (extract(epoch from coalesce(r.ended_at, pg_catalog.clock_timestamp()) - r.began_at) * 1000000)::bigint,
        (extract(epoch from r.ended_at) * 1000000)::bigint
   from ${schema}.rebuild r

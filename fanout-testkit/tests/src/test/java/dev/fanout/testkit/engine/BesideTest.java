@@ -80,6 +80,7 @@ class BesideTest extends ShelfScene {
         }
         // those in the partition that is held up are set aside when it goes on
         await().atMost(LONG).until(() -> fanout.children().parked("shelf@1").size() >= 4);
+        fanout.rebuilds().forceSwitch("shelf");
         release.countDown();
         assertThat(ended(fanout).state()).isEqualTo(State.DONE);
         await().atMost(LONG).until(() -> fanout.children().parked("shelf").size() == 9);

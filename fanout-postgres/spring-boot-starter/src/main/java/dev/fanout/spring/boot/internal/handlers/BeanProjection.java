@@ -82,6 +82,11 @@ sealed class BeanProjection implements Projection, TransactionalProjection<Conne
     }
 
     @Override
+    public final Optional<String> storeId() throws Exception {
+        return target().instance() instanceof Projection projection ? projection.storeId() : Optional.empty();
+    }
+
+    @Override
     public final boolean canReset() {
         return target().canReset();
     }

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.rebuild;
+
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Layout.Rebuilding;
+import java.util.Optional;
+
+/**
+ * Describes the problems that a store derives from its attachments and rebuilds. They are derived, not reported, so that
+ * they last exactly as long as their cause: while no node runs, and across a rename or a switch.
+ */
+public final class RebuildProblems {
+
+    private RebuildProblems() {}
+
+    /** Returns the problem of an attachment whose derived store has changed its id. */
+    public static Problem storeEmptied(String attachment) {
+        // Readers do not use a generation before its switch.
+        boolean serving = !attachment.contains("@");
+        return new Problem(
+                "store_emptied",
+                attachment,
+                serving ? Severity.ERROR : Severity.WARNING,
+                "the derived store was emptied, recreated or replaced, so it lacks events that were applied",
+                serving
+                        ? "Rebuild the child. If it is being rebuilt in place, rebuild it again."
+                        : "Cancel the rebuild, and start it again.");
+    }
+
+    /** Returns the problem of a blue/green rebuild that does not switch. */
+    public static Problem switchBlocked(String child, String cause) {
+        return new Problem(
+                "switch_blocked",
+                child,
+                Severity.WARNING,
+                cause,
+                "Fix the cause and requeue the new generation's parked entities, cancel the rebuild, or force the switch.");
+    }
+
+    /**
+     * Explains why a blue/green rebuild must not switch. The causes that a requeue cannot remove come first.
+     *
+     * @param missed whether the new generation has missed records, or its store was emptied
+     * @param discarded whether it has discarded an event that the serving generation has applied
+     * @param parked whether it has parked such an event
+     * @return the reason; empty if the rebuild may switch
+     */
+    public static Optional<String> switchBlocker(
+            Rebuilding rebuild, boolean missed, boolean discarded, boolean parked) {
+        String start = "not switching: " + Attachment.copyOf(rebuild.child(), rebuild.generation());
+        if (missed) {
+            return Optional.of(start + " has lost events, because retention removed them or its store was emptied");
+        }
+        if (discarded) {
+            return Optional.of(start + " has discarded events that the serving generation has applied");
+        }
+        return parked
+                ? Optional.of(start + " has parked events that the serving generation has applied")
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,16 @@
+-- Reads whether a new generation lacks events that the serving one has applied.
+-- Parameters: 1 rebuild
+-- Reads: rebuild, attachment; parked_entity of the new generation, with two probes of gate_pkey each · Locks: nothing
+-- Returns whether it has missed records, discarded such an event, or parked one; no row if the switch is forced.
+select n.missed, r.discarded,
+       exists (select from ${schema}.parked_entity b
+                where b.attachment = n.no
+                  and coalesce((select g.version from ${schema}.gate g where g.attachment = a.no and g.entity_no = b.entity_no
+                                 order by g.version desc limit 1), 0)
+                      > coalesce((select g.version from ${schema}.gate g where g.attachment = r.attachment and g.entity_no = b.entity_no
+                                   order by g.version desc limit 1), 0)
+               offset 0)
+  from ${schema}.rebuild r
+  join ${schema}.attachment a on a.child = r.child
+  join ${schema}.attachment n on n.no = r.attachment
+ where r.no = ? and not r.forced
