@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The upcasters of a type form a chain from revision 1. Filters, projections and queue handlers receive the end of
- * the chain. Tombstones are not upcast.
+ * the chain. Tombstones are upcast too, except those of an {@linkplain Event#erased() erasure}. A tombstone whose payload
+ * is {@code null} keeps it if the conversion throws.
  *
  * <p>A conversion must be thread-safe, fast, and depend only on the event. If it throws, fanout parks the entity or
  * marks the queue item as dead.
@@ -159,7 +160,7 @@ public final class Upcaster {
      * @throws CodecException if the old payload cannot be decoded, or the new one is not JSON
      */
     public Event apply(Event event, Codec codec) {
-        Payload payload = Payload.of(conversion.apply(event, codec), codec);
+        Payload payload = convert(event, codec);
         Map<String, String> headers = new HashMap<>(event.headers());
         if (targetRevision == 1) {
             headers.remove(Event.REVISION_HEADER);
@@ -178,6 +179,18 @@ public final class Upcaster {
                 event.incarnation(),
                 event.tenantSequence(),
                 event.replayed());
+    }
+
+    private Payload convert(Event event, Codec codec) {
+        try {
+            return Payload.of(conversion.apply(event, codec), codec);
+        } catch (RuntimeException failure) {
+            // A default tombstone can share its type with tombstones that have data, but has nothing to convert.
+            if (event.deleted() && event.payload().json().strip().equals("null")) {
+                return event.payload();
+            }
+            throw failure;
+        }
     }
 
     private static <R> R requireResult(@Nullable R result) {

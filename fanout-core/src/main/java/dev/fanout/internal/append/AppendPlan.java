@@ -125,8 +125,9 @@ public final class AppendPlan {
         long sharedBytes = NewEvent.size(append.headers());
         List<NewEvent> events = new ArrayList<>(append.events().size());
         for (Append.NewEvent event : append.events()) {
-            Map<String, String> headers =
-                    event.deleted() ? append.headers() : upcasters.stamp(event.type(), append.headers());
+            Map<String, String> headers = event.deleted()
+                    ? upcasters.stampTombstone(event.type(), append.headers())
+                    : upcasters.stamp(event.type(), append.headers());
             long headerBytes = headers.size() == append.headers().size() ? sharedBytes : NewEvent.size(headers);
             String payload = encoder.encode(event.payload(), "payload of " + event.type(), headerBytes);
             UUID id = randomId(platform);

@@ -133,8 +133,22 @@ public final class ChildFilterRunner {
                 return stored;
             }
             record = upcasters.upcast(stored, callWatchdog);
+            if (Upcasters.isUnstampedTombstone(stored.event()) && passesAsStored(stored, filter, callWatchdog)) {
+                return record;
+            }
         }
         return filter.test(record.event(), callWatchdog) ? record : null;
+    }
+
+    /** A superfluous tombstone deletes nothing, but a dropped one leaves a deleted entity in the derived store. */
+    private static boolean passesAsStored(LogRecord stored, ChildFilter filter, CallWatchdog callWatchdog) {
+        try {
+            return filter.test(stored.event(), callWatchdog);
+        } catch (HandlerTimeoutException timeout) {
+            throw timeout;
+        } catch (RuntimeException oldFormat) {
+            return false;
+        }
     }
 
     private boolean needsExamination(LogRecord record) {

@@ -24,11 +24,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The current revision of a type is the highest that an upcaster reads or produces, and 1 for any other type. Every
  * revision below it has an upcaster. The current revision has one only if the type was renamed.
+ *
+ * <p>Tombstones are upcast like other events, except those of an erasure. Earlier releases neither stamped nor checked
+ * a tombstone's revision, so a stored one can have any: it shares the headers of its append. A tombstone's revision
+ * therefore counts as unknown only if {@link #TOMBSTONE_HEADER} confirms it, and as the current one otherwise.
  */
 public final class Upcasters {
 
     /** Knows revision 1 of every type. */
     public static final Upcasters NONE = new Upcasters(List.of(), null);
+
+    /** Holds a tombstone's type if the appending process knew the tombstone's revision as one of that type. */
+    static final String TOMBSTONE_HEADER = "fanout-revision-of";
 
     private final Map<TypeRevision, Upcaster> bySource = new LinkedHashMap<>();
     private final Map<String, Integer> currentRevisions = new HashMap<>();
@@ -148,11 +155,33 @@ public final class Upcasters {
         return stamped;
     }
 
+    /** As {@link #stamp}, for a tombstone. */
+    public Map<String, String> stampTombstone(String type, Map<String, String> headers) {
+        if (currentRevision(type) == 1) {
+            return headers;
+        }
+        Map<String, String> stamped = new HashMap<>(stamp(type, headers));
+        stamped.put(TOMBSTONE_HEADER, type);
+        return stamped;
+    }
+
+    /**
+     * Returns whether an event is a tombstone without a revision. If an earlier release appended it, it may have the
+     * current format already, and an upcaster may then remove what a filter tests.
+     */
+    public static boolean isUnstampedTombstone(Event stored) {
+        return stored.deleted() && !stored.headers().containsKey(Event.REVISION_HEADER);
+    }
+
+    private static boolean hasReliableRevision(Event stored) {
+        return !stored.deleted() || stored.type().equals(stored.headers().get(TOMBSTONE_HEADER));
+    }
+
     /** Returns false if {@link #upcast(Event)} certainly returns its argument. Calls no user code and never throws. */
     public boolean affects(Event stored) {
-        return (stored.headers().containsKey(Event.REVISION_HEADER)
+        return ((stored.headers().containsKey(Event.REVISION_HEADER) && hasReliableRevision(stored))
                         || (!isEmpty() && currentRevisions.containsKey(stored.type())))
-                && !stored.deleted();
+                && !stored.erased();
     }
 
     /**
@@ -160,7 +189,7 @@ public final class Upcasters {
      * revision counts as the current one.
      */
     public String finalType(Event stored) {
-        if (isEmpty() || stored.deleted()) {
+        if (isEmpty() || stored.erased()) {
             return stored.type();
         }
         int current = currentRevision(stored.type());
@@ -184,7 +213,7 @@ public final class Upcasters {
     }
 
     /**
-     * Returns an event in its current form. Returns the argument itself for a tombstone or a current event.
+     * Returns an event in its current form. Returns the argument itself for an erased or a current event.
      *
      * @throws UnknownRevisionException if the revision is newer than this process knows
      * @throws CodecException if an upcaster fails or the revision is malformed, so that a retry cannot help
@@ -235,10 +264,10 @@ public final class Upcasters {
         }
         int revision = stored.revision();
         int current = currentRevision(stored.type());
-        if (revision > current) {
+        if (revision > current && hasReliableRevision(stored)) {
             throw new UnknownRevisionException(stored, current);
         }
-        return bySource.get(new TypeRevision(stored.type(), revision));
+        return bySource.get(new TypeRevision(stored.type(), Math.min(revision, current)));
     }
 
     private Event apply(Upcaster upcaster, Event event) {

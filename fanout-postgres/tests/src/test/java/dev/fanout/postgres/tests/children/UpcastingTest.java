@@ -141,7 +141,7 @@ class UpcastingTest {
     }
 
     @Test
-    void an_upcaster_runs_once_per_delivery_and_not_for_tombstones_or_current_events() throws Exception {
+    void an_upcaster_runs_once_per_delivery_and_not_for_current_events() throws Exception {
         Fanout<Connection> fanout = start(newRelease()
                 .filter("any", event -> true)
                 .child("view", c -> c.of("orders").filter("any").projection(view)));
@@ -151,18 +151,14 @@ class UpcastingTest {
                 created("a", 1)
                         .event("order.placed", new Cents(5))
                         .event("order.paid", new Cents(6))
-                        .deleted("order.created", new Cents(7))
+                        .deleted("order.created", new Euros(7))
                         .deleted("order.placed", new Cents(8)));
 
         await().until(() -> view.seen.size() == 5);
         assertThat(view.seen)
                 .containsExactly(
-                        placed("a", 100),
-                        placed("a", 5),
-                        "a order.paid@1 6",
-                        "a order.created@1 7",
-                        "a order.placed@1 8");
-        assertThat(conversions).hasValue(1);
+                        placed("a", 100), placed("a", 5), "a order.paid@1 6", placed("a", 700), placed("a", 8));
+        assertThat(conversions).hasValue(2);
     }
 
     @Test
