@@ -5,6 +5,7 @@ import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,6 +56,28 @@ public interface Parked {
      * @return the events, with their original positions and replay flags
      */
     List<LogRecord> events(Layout.Attachment attachment, long entityNo, int limit, long bytes);
+
+    /**
+     * Reads the parked events of an entity below a version, newest first. The default reads all of the entity's parked
+     * events, and ignores {@code bytes}.
+     *
+     * @param attachment the child's attachment
+     * @param entityNo the entity number
+     * @param version the version to start below
+     * @param limit the maximum number of events
+     * @param bytes the maximum size of payloads; the first event is always returned
+     * @return the events, with their original positions and replay flags
+     */
+    default List<LogRecord> eventsBefore(
+            Layout.Attachment attachment, long entityNo, long version, int limit, long bytes) {
+        return events(attachment, entityNo, Integer.MAX_VALUE, Long.MAX_VALUE).stream()
+                .filter(record -> record.event().version() < version)
+                .sorted(Comparator.comparingLong(
+                                (LogRecord record) -> record.event().version())
+                        .reversed())
+                .limit(limit)
+                .toList();
+    }
 
     /**
      * Counts the parked events in a range of positions. These events do not count as lost when retention removes them

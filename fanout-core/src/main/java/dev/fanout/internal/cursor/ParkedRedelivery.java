@@ -2,6 +2,7 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.Outcome;
+import dev.fanout.internal.cursor.NewestParkedEventSearch.Newest;
 import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.delivery.BatchDelivery.CallResult;
 import dev.fanout.internal.delivery.BatchPlan;
@@ -28,8 +29,10 @@ import dev.fanout.spi.Platform;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +41,10 @@ import org.jspecify.annotations.Nullable;
  * Events of the entity that the cursor reaches between two pages are parked behind the remaining ones.
  *
  * <p>Events are redelivered in order. If all succeed, the entity is released. Otherwise its unacknowledged events stay
- * parked, with the new cause. A latest-only child receives only the newest event of each page.
+ * parked, with the new cause.
+ *
+ * <p>A latest-only child receives only the newest event that passes its filter. That delivery raises the gate, and the
+ * pages of older events are then released as gated. If it fails, they all stay parked.
  *
  * @param <T> the transaction handle of the store
  */
@@ -54,6 +60,8 @@ final class ParkedRedelivery<T> {
     private final Platform platform;
     private final CursorState<T> cursorState;
     private final BiConsumer<Advance, List<LogRecord>> written;
+
+    private @Nullable NewestParkedEventSearch search;
 
     /**
      * Creates the redelivery of a partition. {@code written} receives each committed checkpoint and the events that it
@@ -116,7 +124,13 @@ final class ParkedRedelivery<T> {
         }
         boolean isDiscarded =
                 request.wish() == Wish.DISCARD && events.get(0).event().version() <= request.upTo();
-        PageResult pageResult = isDiscarded ? discard(request, events) : deliver(request, events);
+        PageResult pageResult = isDiscarded
+                ? discard(request, events)
+                : childRuntime.latestOnly() ? deliverNewest(request, events) : deliver(request, events);
+        if (pageResult.failedOutcome().isPresent()) {
+            // The next attempt must see the events that are parked until then.
+            search = null;
+        }
         batchSizer.recordDuration(events.size(), platform.nanoTime() - begun);
         return pageResult;
     }
@@ -140,13 +154,63 @@ final class ParkedRedelivery<T> {
         Gate gate = new Gate(cursorState.gate(entity).version(), false);
         FilteredPage filteredPage = filter(events);
         BatchPlan plan = new BatchPlan(
-                filteredPage.events(),
-                filteredPage.filtered(),
-                Map.of(entity, gate),
-                record -> false,
-                childRuntime.latestOnly());
+                filteredPage.events(), filteredPage.filtered(), Map.of(entity, gate), record -> false, false);
+        return execute(request, events, plan, filteredPage.failure());
+    }
+
+    /** Continues the search for the newest event. Once it has ended, delivers that event and releases the first page. */
+    private PageResult deliverNewest(Request request, List<LogRecord> firstPage) throws Exception {
+        long entity = request.entityNo();
+        long oldest = firstPage.get(0).event().version();
+        NewestParkedEventSearch current = search != null && search.covers(request, oldest)
+                ? search
+                : new NewestParkedEventSearch(request, childFilterRunner);
+        search = current;
+        long gate = cursorState.gate(entity).version();
+        long floor = Math.max(gate, oldest - 1);
+        Newest newest = current.hasReached(floor)
+                ? null
+                : current.examine(
+                        parked.eventsBefore(
+                                attachment, entity, current.before(), batchSizer.records(), batchSizer.bytes()),
+                        gate);
+        if (newest == null && !current.hasReached(floor)) {
+            return PageResult.DONE;
+        }
+        if (newest != null && newest.failure() != null) {
+            BatchPlan nothing = new BatchPlan(List.of(), Map.of(), Map.of(), record -> false, true);
+            return execute(request, List.of(newest.record()), nothing, newest.failure());
+        }
+        List<LogRecord> page = firstPage.stream()
+                .filter(record -> current.covers(request, record.event().version()))
+                .toList();
+        Map<Long, Disposition> settled = new HashMap<>();
+        NavigableMap<Long, LogRecord> byVersion = new TreeMap<>();
+        for (LogRecord record : page) {
+            byVersion.put(record.event().version(), record);
+            Disposition known = current.disposition(record.event().version(), gate);
+            if (known != null) {
+                settled.put(record.position(), known);
+            }
+        }
+        if (newest != null) {
+            byVersion.put(newest.record().event().version(), newest.record());
+        }
+        // The newest event supersedes the unsettled ones, which are neither upcast nor filtered.
+        BatchPlan plan = new BatchPlan(
+                List.copyOf(byVersion.values()), settled, Map.of(entity, new Gate(gate, false)), record -> false, true);
+        PageResult pageResult = execute(request, page, plan, null);
+        plan.due().stream()
+                .filter(plan::isSettled)
+                .forEach(one -> current.delivered(one.event().version(), plan.disposition(one.index())));
+        return pageResult;
+    }
+
+    /** Delivers what a plan has due, and releases the settled prefix of {@code events}, with which the plan starts. */
+    private PageResult execute(Request request, List<LogRecord> events, BatchPlan plan, @Nullable Outcome filterFailure)
+            throws Exception {
         PageCheckpointer checkpointBuilder = new PageCheckpointer(request, events, plan);
-        Outcome failedOutcome = filteredPage.failure();
+        Outcome failedOutcome = filterFailure;
         if (!plan.due().isEmpty()) {
             Outcome rejected = deliverEvents(plan, plan.due(), checkpointBuilder);
             failedOutcome = rejected == null ? failedOutcome : rejected;
@@ -244,8 +308,13 @@ final class ParkedRedelivery<T> {
             return step(List.of());
         }
 
+        /** The plan of a latest-only child can end with an event of a later page, which stays parked for now. */
+        private int settled() {
+            return Math.min(plan.settledFromStart(), events.size());
+        }
+
         private Advance step(List<Blocked> blocked) {
-            int settled = plan.settledFromStart();
+            int settled = settled();
             List<Freed> done = settled == freed
                     ? List.of()
                     : List.of(new Freed(entity, events.get(settled - 1).event().version(), false));
@@ -271,7 +340,7 @@ final class ParkedRedelivery<T> {
         @Override
         public void written(Advance checkpoint) {
             List<LogRecord> acknowledged = plan.acknowledged();
-            int settled = plan.settledFromStart();
+            int settled = settled();
             for (int i = freed; i < settled; i++) {
                 if (!isBehindCursor(events.get(i))) {
                     cursorState.settleAhead(events.get(i).position(), plan.disposition(i));
@@ -298,7 +367,7 @@ final class ParkedRedelivery<T> {
          * wait.
          */
         void finish(@Nullable Outcome failedOutcome) {
-            int settled = plan.settledFromStart();
+            int settled = settled();
             List<Blocked> blocked = failedOutcome == null || DeliveryResult.pausesPartition(failedOutcome)
                     ? List.of()
                     : List.of(blocked(failedEvent(settled), failedOutcome));

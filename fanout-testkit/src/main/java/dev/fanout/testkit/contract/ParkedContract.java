@@ -54,6 +54,24 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     }
 
     @Test
+    void parked_events_can_be_read_newest_first() {
+        checkpoint(
+                Map.of(),
+                new Parking(
+                        List.of(blocked(a, 1), blocked(b, 1)),
+                        List.of(parkedEvent(0), parkedEvent(1), parkedEvent(2), parkedEvent(3)),
+                        List.of()));
+
+        assertThat(store.parked().eventsBefore(child("search"), a, Long.MAX_VALUE, 2, 1_000))
+                .extracting(LogRecord::position)
+                .containsExactly(3L, 2L);
+        assertThat(store.parked().eventsBefore(child("search"), a, 2, 2, 1))
+                .extracting(LogRecord::position)
+                .containsExactly(0L);
+        assertThat(store.parked().eventsBefore(child("search"), a, 1, 2, 1_000)).isEmpty();
+    }
+
+    @Test
     void the_gate_bound_covers_an_entity_with_a_gate() {
         checkpoint(Map.of(a, 1L, b, 1L), Parking.NONE);
         assertThat(store.cursors().gateBound(child("search"))).isGreaterThanOrEqualTo(Math.max(a, b));

@@ -72,18 +72,38 @@ public final class PostgresParked implements Parked {
                         .add(entityNo)
                         .add(limit)
                         .add(bytes);
-                try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
-                    EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
-                    int replayed = rows.findColumn("replayed");
-                    List<LogRecord> records = new ArrayList<>();
-                    while (rows.next()) {
-                        LogRecord record = events.record();
-                        records.add(rows.getBoolean(replayed) ? record.asReplayed() : record);
-                    }
-                    return records;
-                }
+                return readEvents(statement);
             }
         });
+    }
+
+    @Override
+    public List<LogRecord> eventsBefore(Attachment attachment, long entityNo, long version, int limit, long bytes) {
+        return connectionRunner.autocommit("reading parked events", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "cursor/read-parked-events-before");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(attachment.no())
+                        .add(entityNo)
+                        .add(version)
+                        .add(limit)
+                        .add(bytes);
+                return readEvents(statement);
+            }
+        });
+    }
+
+    private List<LogRecord> readEvents(PreparedStatement statement) throws SQLException {
+        try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
+            EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
+            int replayed = rows.findColumn("replayed");
+            List<LogRecord> records = new ArrayList<>();
+            while (rows.next()) {
+                LogRecord record = events.record();
+                records.add(rows.getBoolean(replayed) ? record.asReplayed() : record);
+            }
+            return records;
+        }
     }
 
     @Override
