@@ -24,6 +24,9 @@ import java.time.Instant;
  *   <li>{@link Store#open} accepts any declared number of partitions.
  *   <li>A child that is attached from the beginning starts in the first set, and any other child in the current one.
  *       The blocked entities of a reattached queue move to that set, as in {@link #pass}.
+ *   <li>A set has <em>ended</em> once retention has removed a record of a later set. A new child or queue instance
+ *       starts at the end of its partitions, because later events of their entities may be gone. Once every child has
+ *       passed such a set, {@link History#prune} no longer keeps the events of its partitions' last records.
  *   <li>{@link History#begin} calls {@link Layout#checkMayRebuild} under a lock that excludes {@link #repartition}.
  *       It also refuses a delayed child whose new cursors would start before the end of a sealed partition.
  *   <li>{@link Queues#register} excludes {@link #pass}, puts no instance behind in a set that the queue has passed, and

@@ -33,6 +33,8 @@ import dev.fanout.spi.Queues.Enqueued;
 import dev.fanout.spi.Queues.Registration;
 import dev.fanout.spi.Repartitioning;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -144,6 +146,62 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
         assertThat(now().barriers()).containsEntry(early.no(), 1);
         assertThat(repartitioning.pass(early, 1)).isTrue();
         assertThat(now().barriers()).doesNotContainKey(early.no());
+    }
+
+    @Test
+    void a_new_child_skips_every_set_before_one_that_has_lost_a_record() throws Exception {
+        repartitioning.repartition("assets", 8);
+        int second = publishTwice("c");
+        repartitioning.repartition("assets", 3);
+        int third = publishTwice("c");
+        Lease retention = take("retention");
+        expire(retention, 0);
+        assertThat(startsOfNewChild(1, 0, second, third)).containsExactly(RECORDS - 1L, 0L, 0L);
+
+        expire(retention, second);
+        assertThat(startsOfNewChild(2, 0, second, third)).containsExactly((long) RECORDS, 1L, 0L);
+
+        expire(retention, third);
+        assertThat(startsOfNewChild(3, 0, second, third)).containsExactly((long) RECORDS, 2L, 1L);
+    }
+
+    @Test
+    void new_readers_skip_an_ended_set_that_retention_has_not_reached_yet() throws Exception {
+        repartitioning.repartition("assets", 8);
+        int second = publishTwice("c");
+        expire(take("retention"), second);
+
+        register(InstanceSpec.of("late").fromBeginning());
+
+        assertThat(startsOfNewChild(1, 0, second)).containsExactly((long) RECORDS, 1L);
+        assertThat(store.queues().behind(queue, 0)).extracting(Behind::position).containsExactly((long) RECORDS);
+        assertThat(store.queues().behind(queue, second))
+                .extracting(Behind::position)
+                .containsExactly(1L);
+    }
+
+    @Test
+    void the_last_record_of_an_ended_set_keeps_its_event_only_until_every_child_has_passed() throws Exception {
+        repartitioning.repartition("assets", 8);
+        int second = publishTwice("c");
+        Lease retention = take("retention");
+        expire(retention, 0);
+        expire(retention, second);
+        Instant later = store.retention().now().plus(Duration.ofHours(1));
+        store.attachments().detach("table");
+        store.attachments().detach(QUEUE);
+
+        store.history().prune(later, 0, 100);
+        assertThat(store.log().event(AppendBuilder.asset("c"), 3)).isPresent();
+
+        advance(take("child/search/0"), child("search"), RECORDS, Parking.NONE);
+        assertThat(repartitioning.pass(child("search"), 0)).isTrue();
+        store.history().prune(later, 0, 100);
+
+        assertThat(store.log().event(AppendBuilder.asset("c"), 4)).isEmpty();
+        assertThat(store.log().event(AppendBuilder.asset("c"), 5)).isPresent();
+        assertThat(store.leases().survey().heads()).containsEntry(assets(0), (long) RECORDS);
+        assertThat(repartitioning.pass(attach("late", true, Duration.ZERO), 0)).isTrue();
     }
 
     @Test
@@ -275,6 +333,29 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
         store.attachments().attach(new Declaration.Child(name, "assets", "SELF_GATED", fromBeginning, epoch));
         store.attachments().delay(name, delay);
         return now().attachment(name).orElseThrow();
+    }
+
+    /** Publishes two events of an entity, and returns their partition. */
+    private int publishTwice(String id) throws Exception {
+        appended(AppendBuilder.to(id).event(route(assets(0))).event(route(assets(0))));
+        placed(new PollBuilder(takeLane()));
+        return partitionOf(id);
+    }
+
+    private void expire(Lease retention, int partition) {
+        store.retention()
+                .remove(retention, assets(partition), 0, store.retention().now().plus(Duration.ofHours(1)), 100);
+    }
+
+    /** Attaches a child from the beginning, and returns its positions in some partitions. */
+    private List<Long> startsOfNewChild(int number, int... partitions) {
+        String name = "new-" + number;
+        store.attachments()
+                .attach(new Declaration.Child(name, "assets", "SELF_GATED", true, "00000000000000e" + number));
+        Attachment child = now().attachment(name).orElseThrow();
+        return Arrays.stream(partitions)
+                .mapToObj(partition -> store.cursors().cursor(child, partition).position())
+                .toList();
     }
 
     private OptionalInt register(InstanceSpec instance) {

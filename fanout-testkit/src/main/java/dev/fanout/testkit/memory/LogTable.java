@@ -4,6 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Codec;
 import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.History.Ahead;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.StreamPartition;
@@ -18,6 +19,8 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The published streams, by partition and position. */
@@ -86,6 +89,18 @@ final class LogTable {
         return rows.isEmpty() ? 0 : rows.firstKey();
     }
 
+    /** Returns the lowest partition whose set has not ended. A set ends when a later one loses a record. */
+    int firstUnended(Layout.Stream stream) {
+        for (int index = stream.currentSet().index(); index > 0; index--) {
+            Layout.PartitionSet set = stream.set(index);
+            if (IntStream.range(set.first(), set.end())
+                    .anyMatch(partition -> first(new StreamPartition(stream.no(), partition)) > 0)) {
+                return set.first();
+            }
+        }
+        return 0;
+    }
+
     /** Returns the position of the first record published after {@code moment}, or the head if there is none. */
     long due(StreamPartition at, Instant moment) {
         return partition(at).values().stream()
@@ -111,9 +126,11 @@ final class LogTable {
                 .map(LogRow::event);
     }
 
-    /** Returns the event of each partition's last record. */
-    Stream<EventRow> lastEvents() {
-        return partitions.values().stream()
+    /** Returns the event of the last record of each matching partition. */
+    Stream<EventRow> lastEvents(Predicate<StreamPartition> matches) {
+        return List.copyOf(partitions.keySet()).stream()
+                .filter(matches)
+                .map(this::partition)
                 .filter(rows -> !rows.isEmpty())
                 .map(rows -> rows.lastEntry().getValue().event());
     }

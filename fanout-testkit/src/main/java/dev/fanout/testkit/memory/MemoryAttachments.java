@@ -112,11 +112,13 @@ final class MemoryAttachments implements Attachments {
     void begin(Attachment attachment, boolean fromBeginning) {
         database.rebuilds.began(
                 attachment.no(), new History.Beginning(database.clock.instant(), database.entities.last()));
+        Layout.Stream stream = database.layout.stream(attachment.stream()).orElseThrow();
+        int firstUnended = database.log.firstUnended(stream);
         for (StreamPartition at : partitions(attachment.stream())) {
-            long start = fromBeginning ? database.log.first(at) : database.log.head(at);
+            long start =
+                    fromBeginning && at.partition() >= firstUnended ? database.log.first(at) : database.log.head(at);
             database.cursors.attach(attachment, at.partition(), start);
         }
-        Layout.Stream stream = database.layout.stream(attachment.stream()).orElseThrow();
         if (stream.isRepartitioned()) {
             MemoryRepartitioning.enter(
                     database,

@@ -4,6 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.StreamPartition;
 import java.time.Clock;
@@ -172,7 +173,7 @@ public final class MemoryDatabase {
 
     /** Returns the lowest {@code seq} in the outbox or any log, ignoring the last record of each partition. */
     long oldestInTransit() {
-        Set<Long> last = log.lastEvents().map(EventRow::seq).collect(Collectors.toSet());
+        Set<Long> last = log.lastEvents(at -> true).map(EventRow::seq).collect(Collectors.toSet());
         return Stream.concat(outbox.events(), log.events().filter(event -> !last.contains(event.seq())))
                 .mapToLong(EventRow::seq)
                 .min()
@@ -184,8 +185,17 @@ public final class MemoryDatabase {
         Map<Long, Long> lowest =
                 EventRow.lowest(Stream.concat(log.ofTenants(), Stream.concat(parked.events(), queues.blocks.events())));
         claims.unsettled().forEach(item -> lowest.merge(item.entityNo(), item.version(), Math::min));
-        log.lastEvents().forEach(event -> lowest.merge(event.entityNo(), event.version(), Math::min));
+        log.lastEvents(this::mayBeRead).forEach(event -> lowest.merge(event.entityNo(), event.version(), Math::min));
         return lowest;
+    }
+
+    /** Returns false for a partition that has ended and that every attached child has passed. */
+    private boolean mayBeRead(StreamPartition at) {
+        Layout now = layout.layout();
+        return at.partition() >= now.stream(at.stream()).map(log::firstUnended).orElse(0)
+                || now.attachments().stream()
+                        .anyMatch(child -> child.stream() == at.stream()
+                                && now.reading(child).first() <= at.partition());
     }
 
     /**

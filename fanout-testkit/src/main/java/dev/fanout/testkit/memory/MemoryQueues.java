@@ -108,7 +108,9 @@ final class MemoryQueues implements Queues {
             return;
         }
         Instant moment = start instanceof Start.Since since ? since.moment() : Instant.MIN;
-        long position = positionSince(at, moment);
+        int firstUnended =
+                database.log.firstUnended(database.layout.stream(at.stream()).orElseThrow());
+        long position = at.partition() < firstUnended ? database.log.head(at) : positionSince(at, moment);
         database.queues.fallBehind(
                 attachment.no(),
                 at.partition(),

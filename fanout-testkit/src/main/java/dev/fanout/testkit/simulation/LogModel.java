@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +68,19 @@ final class LogModel {
                 .filter(known -> known.no() == stream)
                 .findFirst()
                 .map(Layout.Stream::partitions)
+                .orElse(0);
+    }
+
+    /** Returns the lowest partition whose set has not ended. A set ends when a later one loses a record. */
+    int firstUnended(int streamNo) {
+        Layout.Stream stream = stream(streamNo);
+        return IntStream.rangeClosed(1, stream.currentSet().index())
+                .mapToObj(stream::set)
+                .filter(set -> IntStream.range(set.first(), set.end())
+                        .anyMatch(partition ->
+                                log(new StreamPartition(streamNo, partition)).first() > 0))
+                .mapToInt(Layout.PartitionSet::first)
+                .max()
                 .orElse(0);
     }
 

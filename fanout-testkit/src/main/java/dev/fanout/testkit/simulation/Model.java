@@ -144,7 +144,9 @@ final class Model {
             long startPosition = created.partition(partition).startPosition;
             long expected = created.isBackfilled() && serving != null
                     ? expectedRebuildPosition(serving, log)
-                    : created.child.fromBeginning() ? log.first() : log.head();
+                    : created.child.fromBeginning() && partition >= logModel.firstUnended(attachment.stream())
+                            ? log.first()
+                            : log.head();
             if (startPosition != expected) {
                 violations.violated(
                         Invariant.EPOCH, created + " starts at " + startPosition + " instead of " + expected);

@@ -99,8 +99,8 @@ final class QueueWorkload {
     /** Returns the lowest partition from which a new instance receives events. */
     private int firstPartition() {
         Layout layout = store.leases().survey().layout();
-        return layout.reading(layout.attachment(Child.QUEUE.name()).orElseThrow())
-                .first();
+        Layout.Attachment queue = layout.attachment(Child.QUEUE.name()).orElseThrow();
+        return Math.max(layout.reading(queue).first(), context.model().logModel.firstUnended(queue.stream()));
     }
 
     void liftDepthLimits() {

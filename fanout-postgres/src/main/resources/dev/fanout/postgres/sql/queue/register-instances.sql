@@ -6,10 +6,10 @@
 -- MUST follow lock-queue.sql as a separate statement in the same transaction, so that it sees the previous lock holder's changes
 -- and allocates numbers under the lock.
 -- A start time applies only to a new instance, which then begins as lagging, with a position in each partition that the
--- queue has not passed.
+-- queue has not passed. In a set that has ended, that position is the tail.
 -- Returns the number of new instances, and whether any lags, in which case the caller must notify the owners.
 -- Locks existing instances in number order before updating them, as the fan-out does.
-with wanted as materialized (
+with ${include:ended-sets}, wanted as materialized (
     select w.*, k.no as known
       from (select ?::integer as attachment, ?::integer as stream) p
      cross join unnest(?::text[], ?::text[], ?::text[], ?::integer[], ?::integer[], ?::text[], ?::text[], ?::text[], ?::text[])
@@ -37,7 +37,10 @@ with wanted as materialized (
     insert into ${schema}.queue_flight (instance, step, floor, items, until) select a.no, 0, 0, '{}', '{}' from added a
 ), late as (
     insert into ${schema}.queue_behind (attachment, partition, instance, position, state, change, attempts)
-    select w.attachment, p.partition, a.no, ${schema}.position_since(w.stream, p.partition, w.start::timestamptz), 'CATCHING_UP', a.change, 0
+    select w.attachment, p.partition, a.no,
+           ${schema}.position_since(w.stream, p.partition,
+               case when p.partition < (select e.below from ended e where e.stream = w.stream) then 'infinity' else w.start::timestamptz end),
+           'CATCHING_UP', a.change, 0
       from added a
       join wanted w on w.tenant = a.tenant and w.id = a.id
       join ${schema}.stream s on s.no = w.stream

@@ -22,7 +22,7 @@ with recursive given as materialized (
     select v.* from examined v
      where v.expired and not v.streams && (select g.needed from given g)
        and exists (select from ${schema}.event s where s.entity_no = v.entity_no and s.version = v.version + 1 offset 0)
-), ${include:pruning-guards}, numbered as materialized (
+), ${include:ended-sets}, ${include:pruning-guards}, numbered as materialized (
     select v.seq, v.entity_no, v.version, row_number() over (partition by v.entity_no order by v.version) as nth
       from superseded v
      cross join lateral (select pg_catalog.width_bucket(v.entity_no, (select s.entities from sorted s)) as nth offset 0) w

@@ -10,7 +10,7 @@
 -- An entity's newest event is always kept: only events with a successor are deleted.
 -- The waiting entities are searched in a sorted array (width_bucket is a binary search), and OFFSET 0 keeps the successor test an index
 -- probe: without statistics, the planner runs either join as a nested loop over all rows.
-with recursive ${include:pruning-guards}, old as materialized (
+with recursive ${include:ended-sets}, ${include:pruning-guards}, old as materialized (
     select v.seq
       from ${schema}.event v
      cross join lateral (select pg_catalog.width_bucket(v.entity_no, (select s.entities from sorted s)) as nth offset 0) w

@@ -1,12 +1,13 @@
 -- Attaches a child and creates its initial cursor in each partition: at the oldest retained record, or at the tail in this
 -- snapshot. Does nothing if the child is already attached. MUST be one statement: between two, another node could take the child
 -- and start at 0.
--- A child that starts at the beginning reads the first partition set, and any other child the current one.
+-- A child that starts at the beginning reads the first partition set, and any other child the current one. In a set that has ended, every
+-- child starts at the tail.
 -- Parameters: child, stream name, target stream name or null, epoch, kind, delay in microseconds, from the beginning?, filter or
 --   null, store generation, from the beginning?
 -- Reads: stream, log, entity · Writes: attachment, cursor · Locks: waits for an uncommitted attachment of the same child
 -- Index: stream_name_key; log_pkey, one probe per partition; entity_pkey, one probe
-with attached as (
+with ${include:ended-sets}, attached as (
     insert into ${schema}.attachment (child, stream, target, epoch, kind, delay, declared, generation, last_entity, reading_set)
     select d.child, s.no, t.no, d.epoch, d.kind, d.delay * interval '1 microsecond',
            pg_catalog.jsonb_strip_nulls(pg_catalog.jsonb_build_object('fromBeginning', d.from_beginning, 'filter', d.filter)),
@@ -26,7 +27,7 @@ select a.no, p.partition, 0, t.position, t.position, 0, 0, 0, 0, 0, 0, 0
   join ${schema}.stream s on s.no = a.stream
  cross join lateral pg_catalog.generate_series(0, s.partitions - 1) p (partition)
  cross join lateral (
-    select coalesce(case when ?
+    select coalesce(case when ? and p.partition >= coalesce((select e.below from ended e where e.stream = s.no), 0)
                then (select l.position from ${schema}.log l
                       where l.stream = s.no and l.partition = p.partition
                       order by l.position limit 1)

@@ -107,6 +107,40 @@ class RepartitionTest extends VirtualScene {
     }
 
     @Test
+    void a_late_child_or_instance_receives_no_old_event_whose_successor_has_expired() {
+        Fanout<MemoryTransaction> fanout = Fanout.builder(connect()).stream(
+                        "assets", s -> s.entities("asset").partitions(2).retention(HOUR))
+                .build();
+        fanout.start();
+        for (int partitions : List.of(3, 1)) {
+            change(fanout);
+            assertThat(fanout.repartition("assets", partitions).await(MINUTE)).isTrue();
+        }
+        change(fanout);
+        append(fanout, "last");
+        time.pass(HOUR.plus(MINUTE.multipliedBy(5)));
+
+        fanout.children()
+                .attach(ChildSpec.<MemoryTransaction>named("search")
+                        .of("assets")
+                        .fromBeginning()
+                        .projection(search));
+        fanout.children()
+                .attach(ChildSpec.<MemoryTransaction>named("jobs")
+                        .of("assets")
+                        .fromBeginning()
+                        .queue());
+        fanout.queue("jobs").register(InstanceSpec.of("late").fromBeginning());
+        time.pass(MINUTE);
+
+        assertThat(search.all()).extracting(event -> event.entity().id()).containsExactly("last");
+        assertThat(database.waiting("jobs", "default", "late"))
+                .extracting(event -> event.entity().id())
+                .containsExactly("last");
+        assertThat(fanout.status().isDrained()).isTrue();
+    }
+
+    @Test
     void a_child_that_starts_at_the_beginning_reads_the_old_partitions_first() {
         Fanout<MemoryTransaction> fanout = start(2);
         for (int partitions : List.of(8, 3)) {
