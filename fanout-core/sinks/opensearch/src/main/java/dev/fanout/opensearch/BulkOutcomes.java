@@ -5,9 +5,13 @@ import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.opensearch.RestApi.Reply;
+import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Translates the results of a bulk request into outcomes. No message quotes a document. */
 final class BulkOutcomes {
@@ -21,6 +25,16 @@ final class BulkOutcomes {
     /** These faults of the index have the same status and type as faults of a document. */
     private static final Pattern INDEX_FAULT = Pattern.compile("no write index is defined|pipeline with id");
 
+    /** Two shards chose different types for a new dynamic field. The loser succeeds once it has the winner's type. */
+    private static final Pattern MAPPING_RACE = Pattern.compile(
+            "mapper \\[.*] cannot be changed from type|Mapper for \\[.*] conflicts with existing|can't merge a non");
+
+    /** Matches only the fixed start of a reason, because a field's name may follow. */
+    private static final Pattern LIMIT = Pattern.compile("Limit of (total fields|mapping depth|nested fields) \\[\\d+]"
+            + "|The number of nested documents has exceeded the allowed limit of \\[\\d+]");
+
+    private static final Pattern CURRENT_VERSION = Pattern.compile(".*current version \\[(\\d{1,18})]", Pattern.DOTALL);
+
     private static final Pattern FIELD = Pattern.compile("(?<=\\[)[^\\[\\]]+(?=])|(?<=field=\")[^\"]+");
 
     private final String index;
@@ -31,17 +45,73 @@ final class BulkOutcomes {
         this.definition = definition;
     }
 
-    Outcome ofItem(Reply item) {
-        if (item.isOk() || item.errorType().equals("version_conflict_engine_exception")) {
-            return Outcome.applied();
-        }
+    /** Returns whether a write succeeded or conflicted in another index, as it does after a rollover. */
+    boolean isMisdirected(Reply item) {
+        return (item.isOk() || item.isConflict())
+                && !item.body().getString("_index", index).equals(index);
+    }
+
+    static boolean isDropped(Reply item) {
+        return item.isOk() && item.body().getString("result", "").equals("noop");
+    }
+
+    static boolean isMappingRace(Reply item) {
+        return item.status() == 400 && MAPPING_RACE.matcher(item.errorReason()).lookingAt();
+    }
+
+    /** Returns whether a strict mapping lacks the stamp, because an earlier release has recreated the index. */
+    static boolean isStampUnmapped(Reply item) {
+        return item.errorType().equals("strict_dynamic_mapping_exception")
+                && item.errorReason().contains("[" + Stamp.FIELD + "] within [" + DocumentEncoder.METADATA + "]");
+    }
+
+    /** Returns the version that a write conflicted with. No other API shows the version of a deleted document. */
+    static OptionalLong currentVersion(Reply conflict) {
+        Matcher version = CURRENT_VERSION.matcher(conflict.errorReason());
+        return version.lookingAt() ? OptionalLong.of(Long.parseLong(version.group(1))) : OptionalLong.empty();
+    }
+
+    Outcome misdirected(Reply item) {
+        return Outcome.failed(new OutageException(
+                "a write to " + index + " went to the index '" + item.body().getString("_index", "") + "', because of a"
+                        + " rollover, a moved alias or an ingest pipeline. The sink needs a single index: undo the"
+                        + " change, remove the sink's documents from that index, and rebuild the child",
+                null));
+    }
+
+    Outcome dropped() {
+        return Outcome.park("an ingest pipeline of " + index + " dropped the document: remove the drop processor, then"
+                + " requeue. To keep an entity out of the index, return null from the document function");
+    }
+
+    Outcome altered() {
+        return Outcome.park("an ingest pipeline of " + index + " changed the document's id, its routing or the field '"
+                + DocumentEncoder.METADATA + "': make the pipeline keep them, then rebuild the child");
+    }
+
+    Outcome contended() {
+        return Outcome.failed(new FanoutException("the document in " + index + " has a version conflict at every"
+                + " attempt: stop other writers of the index, or delete the document"));
+    }
+
+    /** Returns the outcome of an item that failed for another reason than a version conflict. */
+    Outcome refused(Reply item) {
         if (item.status() != 400
                 || item.errorType().equals("index_closed_exception")
+                || item.errorType().equals("routing_missing_exception")
+                || isStampUnmapped(item)
                 || INDEX_FAULT.matcher(item.errorReason()).lookingAt()) {
             return outage(item);
         }
+        for (String reason : List.of(item.errorReason(), item.causeReason())) {
+            Matcher limit = LIMIT.matcher(reason);
+            if (limit.lookingAt()) {
+                return Outcome.park(index + " refused the document (" + limit.group() + "): raise "
+                        + limitSetting(limit.group(1)) + " or index fewer fields, then requeue");
+            }
+        }
         String message = index + " refused the document with " + item.errorType() + field(item)
-                + ": correct the mapping or the document function, then requeue";
+                + ": correct the mapping, the document function or the ingest pipeline, then requeue";
         // For an unfamiliar error, the engine decides from the results of other entities.
         return DOCUMENT_ERRORS.contains(item.errorType())
                 ? Outcome.park(message)
@@ -58,7 +128,19 @@ final class BulkOutcomes {
                 new OutageException(index + " accepts no writes (" + reply.summary() + "): " + remedy(reply), null));
     }
 
+    private static String limitSetting(@Nullable String limit) {
+        String name =
+                limit == null ? "nested_objects" : limit.replace("mapping ", "").replace(' ', '_');
+        return "index.mapping." + name + ".limit";
+    }
+
     private static String remedy(Reply reply) {
+        if (reply.errorType().equals("routing_missing_exception")) {
+            return "the sink sets no routing; remove _routing from the index template, and rebuild the child";
+        }
+        if (reply.errorType().equals("index_closed_exception")) {
+            return "open the index";
+        }
         if (reply.isIndexMissing()) {
             return "the index or its write alias was deleted; rebuild the child";
         }

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.opensearch;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.groupingBy;
+
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
+import dev.fanout.opensearch.ConflictResolver.Decision;
 import dev.fanout.opensearch.DocumentEncoder.InvalidDocumentException;
 import dev.fanout.opensearch.RestApi.Call;
 import dev.fanout.opensearch.RestApi.Reply;
@@ -15,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A batch is cut into chunks of limited size, and a chunk is sent in rounds: round n holds the nth event of each
  * entity. OpenSearch continues a bulk request after a failed item, so two events of an entity in one request would let
  * the second overtake a refused first. Events of other entities may be written beyond the reported prefix; their
- * redelivery is a version conflict, which counts as applied.
+ * redelivery is a version conflict.
+ *
+ * <p>After a version conflict or an ingest pipeline, the response does not show what the index holds. The writer then
+ * reads those documents, and sends a conditional write in the next round where the {@link ConflictResolver} asks for it.
  */
 final class BulkWriter {
 
@@ -34,10 +42,16 @@ final class BulkWriter {
     /** OpenSearch indexes a request with one thread per shard, so a large round goes as two concurrent requests. */
     private static final int SPLIT_FROM_EVENTS = 512;
 
+    /** Limits the resends of one event within a batch. */
+    private static final int MAX_ATTEMPTS = 5;
+
     private final RestApi api;
-    private final String alias;
+    private final Indexes indexes;
+    private final int generation;
     private final DocumentEncoder encoder;
     private final BulkOutcomes outcomes;
+    private final StoredDocuments documents;
+    private final ConflictResolver conflicts;
     private final int maxBytes;
 
     /**
@@ -46,24 +60,44 @@ final class BulkWriter {
      */
     private volatile int chunkEvents = MAX_CHUNK_EVENTS;
 
-    BulkWriter(RestApi api, String alias, DocumentEncoder encoder, BulkOutcomes outcomes, int maxBytes) {
+    BulkWriter(
+            RestApi api,
+            Indexes indexes,
+            int generation,
+            DocumentEncoder encoder,
+            BulkOutcomes outcomes,
+            ConflictResolver conflicts,
+            int maxBytes) {
         this.api = api;
-        this.alias = alias;
+        this.indexes = indexes;
+        this.generation = generation;
         this.encoder = encoder;
         this.outcomes = outcomes;
+        this.documents = new StoredDocuments(api, indexes);
+        this.conflicts = conflicts;
         this.maxBytes = maxBytes;
     }
 
     /** An encoded event. Its outcome is null until it is known. */
     private static final class Write {
-        final EntityRef entity;
+        final Event event;
+        final boolean isRepair;
         byte[] lines = {};
+        int attempts;
+
+        @Nullable
+        EncodedDocument document;
+
+        /** The last response, if it needs a further request before the write has an outcome. */
+        @Nullable
+        Reply unresolved;
 
         @Nullable
         Outcome outcome;
 
-        Write(EntityRef entity) {
-            this.entity = entity;
+        Write(Event event, boolean isRepair) {
+            this.event = event;
+            this.isRepair = isRepair;
         }
 
         boolean hasFailed() {
@@ -73,6 +107,15 @@ final class BulkWriter {
 
     /** Returns the outcomes of a prefix. Starts no further request once the request timeout has elapsed. */
     List<Outcome> write(List<Event> batch) throws InterruptedException {
+        return write(batch, false);
+    }
+
+    /** Writes an event even if the index holds its version already. */
+    Outcome repair(Event event) throws InterruptedException {
+        return write(List.of(event), true).get(0);
+    }
+
+    private List<Outcome> write(List<Event> batch, boolean isRepair) throws InterruptedException {
         long deadline = System.nanoTime() + api.timeout().toNanos();
         List<Outcome> results = new ArrayList<>(batch.size());
         Write next = null;
@@ -81,7 +124,7 @@ final class BulkWriter {
             int limit = chunkEvents;
             long bytes = 0;
             for (int i = results.size(); i < batch.size() && chunk.size() < limit; i++) {
-                next = next == null ? encode(batch.get(i)) : next;
+                next = next == null ? encode(batch.get(i), isRepair) : next;
                 bytes += next.lines.length;
                 if (!chunk.isEmpty() && (bytes > maxBytes || isPast(deadline))) {
                     break;
@@ -99,17 +142,19 @@ final class BulkWriter {
             }
             chunkEvents = Math.min(MAX_CHUNK_EVENTS, 2 * limit);
         }
-        if (results.size() < batch.size() && results.get(results.size() - 1).acknowledged()) {
+        if (results.size() < batch.size()
+                && (results.isEmpty() || results.get(results.size() - 1).acknowledged())) {
             // Time ran out. The engine would count a missing outcome as a failure of the next event.
             results.add(Outcome.retry(Duration.ZERO));
         }
         return results;
     }
 
-    private Write encode(Event event) {
-        Write write = new Write(event.entity());
+    private Write encode(Event event, boolean isRepair) {
+        Write write = new Write(event, isRepair);
         try {
-            write.lines = encoder.encode(event);
+            write.document = encoder.encode(event);
+            write.lines = write.document.ifBelow(event.gateVersion());
         } catch (InvalidDocumentException invalid) {
             write.outcome = Outcome.park(String.valueOf(invalid.getMessage()));
         } catch (RuntimeException failure) {
@@ -122,6 +167,7 @@ final class BulkWriter {
     private boolean collect(List<Write> chunk, List<Outcome> results) {
         for (Write write : chunk) {
             if (write.outcome == null) {
+                chunkEvents = CHUNK_EVENTS_AFTER_FAILURE;
                 return false;
             }
             results.add(write.outcome);
@@ -137,6 +183,9 @@ final class BulkWriter {
         List<Write> round = nextRound(chunk);
         while (!round.isEmpty()) {
             send(round, deadline);
+            if (!isPast(deadline)) {
+                resolve(round.stream().filter(write -> write.unresolved != null).toList(), chunk);
+            }
             round = isPast(deadline) ? List.of() : nextRound(chunk);
         }
     }
@@ -149,14 +198,14 @@ final class BulkWriter {
             if (write.hasFailed()) {
                 break;
             }
-            if (write.outcome == null && entities.add(write.entity)) {
+            if (write.outcome == null && entities.add(write.event.entity())) {
                 round.add(write);
             }
         }
         return round;
     }
 
-    /** Sets the outcome of at least the first write. The next round takes those that remain without one. */
+    /** Sends at least the first write. The next round takes those that remain without an outcome. */
     private void send(List<Write> writes, long deadline) throws InterruptedException {
         if (writes.size() < SPLIT_FROM_EVENTS) {
             receive(writes, start(writes), deadline);
@@ -171,7 +220,7 @@ final class BulkWriter {
     }
 
     private Call start(List<Write> writes) {
-        return api.startBulk(alias, concatenate(writes));
+        return api.startBulk(indexes.writeAlias(generation), concatenate(writes));
     }
 
     private void receive(List<Write> writes, Call call, long deadline) throws InterruptedException {
@@ -192,10 +241,76 @@ final class BulkWriter {
                 && items.size() == writes.size()) {
             for (int i = 0; i < writes.size(); i++) {
                 JsonObject item = items.getJsonObject(i).getJsonObject("index");
-                writes.get(i).outcome = outcomes.ofItem(new Reply(item.getInt("status"), item));
+                accept(
+                        writes.get(i),
+                        new Reply(item.getInt("status"), item),
+                        reply.body().containsKey("ingest_took"));
             }
         } else {
             first.outcome = outcomes.outage(reply);
+        }
+    }
+
+    private void accept(Write write, Reply item, boolean usedPipeline) {
+        boolean mayResend = ++write.attempts < MAX_ATTEMPTS;
+        if (BulkOutcomes.isDropped(item)) {
+            write.outcome = outcomes.dropped();
+        } else if (outcomes.isMisdirected(item)) {
+            write.outcome = outcomes.misdirected(item);
+        } else if (item.isOk() && !usedPipeline) {
+            write.outcome = Outcome.applied();
+        } else if (item.isConflict() && !mayResend) {
+            write.outcome = outcomes.contended();
+        } else if (item.isOk() || item.isConflict() || (mayResend && BulkOutcomes.isStampUnmapped(item))) {
+            write.unresolved = item;
+        } else if (!(mayResend && BulkOutcomes.isMappingRace(item))) {
+            write.outcome = outcomes.refused(item);
+        }
+    }
+
+    /** Gives each write an outcome, or prepares it for the next round. */
+    private void resolve(List<Write> writes, List<Write> chunk) throws InterruptedException {
+        if (writes.isEmpty()) {
+            return;
+        }
+        try {
+            if (writes.stream().anyMatch(write -> BulkOutcomes.isStampUnmapped(requireNonNull(write.unresolved)))) {
+                indexes.mapStamp(generation);
+            }
+            List<EntityRef> entities =
+                    writes.stream().map(write -> write.event.entity()).toList();
+            Map<EntityRef, StoredDocument> stored = documents.get(generation, entities, writes.get(0).isRepair);
+            Map<EntityRef, List<Event>> events =
+                    chunk.stream().map(write -> write.event).collect(groupingBy(Event::entity));
+            for (Write write : writes) {
+                EntityRef entity = write.event.entity();
+                resolve(write, stored.get(entity), events.getOrDefault(entity, List.of()));
+            }
+        } catch (OutageException outage) {
+            writes.forEach(write -> write.outcome = Outcome.failed(outage));
+        } finally {
+            writes.forEach(write -> write.unresolved = null);
+        }
+    }
+
+    private void resolve(Write write, @Nullable StoredDocument stored, List<Event> sameEntity) {
+        Reply item = requireNonNull(write.unresolved);
+        EncodedDocument document = requireNonNull(write.document);
+        if (item.isOk()) {
+            write.outcome = stored != null && stored.reflects(document) ? Outcome.applied() : outcomes.altered();
+        } else if (item.isConflict() && stored == null) {
+            // The document was deleted, and the index keeps its version for index.gc_deletes.
+            long deleted = BulkOutcomes.currentVersion(item).orElse(0);
+            write.lines = document.ifBelow(Math.max(document.gateVersion(), deleted + 1));
+        } else if (item.isConflict() && stored != null) {
+            Decision decision = write.isRepair
+                    ? conflicts.decideRepair(write.event, stored)
+                    : conflicts.decide(write.event, document, stored, sameEntity);
+            switch (decision) {
+                case APPLIED -> write.outcome = Outcome.applied();
+                case OVERWRITE -> write.lines = document.replacing(stored);
+                case RETRY -> write.outcome = Outcome.retry(Duration.ZERO);
+            }
         }
     }
 

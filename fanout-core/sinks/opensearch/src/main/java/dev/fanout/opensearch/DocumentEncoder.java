@@ -8,6 +8,8 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
 import dev.fanout.Payload;
+import jakarta.json.JsonObject;
+import jakarta.json.JsonObjectBuilder;
 import jakarta.json.stream.JsonGenerator;
 import jakarta.json.stream.JsonParser;
 import java.io.StringReader;
@@ -19,10 +21,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.opensearch.client.json.JsonpMapper;
 
-/** Encodes an event as the action line and the document line of a bulk request. */
+/** Builds an event's document from the user's function and the sink's own fields. */
 final class DocumentEncoder {
 
-    /** The field that holds the entity and the tombstone flag. */
+    /** The field that holds the entity, the tombstone flag and the stamp. */
     static final String METADATA = "fanout";
 
     private static final int MAX_ID_BYTES = 512;
@@ -45,27 +47,22 @@ final class DocumentEncoder {
         }
     }
 
-    byte[] encode(Event event) {
+    EncodedDocument encode(Event event) {
         EntityRef entity = event.entity();
         Object document = event.deleted() ? null : function.apply(event);
-        StringBuilder lines = new StringBuilder(512)
-                .append("{\"index\":{\"_id\":")
-                .append(quoted(id(entity)))
-                .append(",\"version_type\":\"external\",\"version\":")
-                .append(event.gateVersion())
-                .append("}}\n{\"" + METADATA + "\":{\"tenant\":")
-                .append(quoted(entity.tenant()))
-                .append(",\"type\":")
-                .append(quoted(entity.type()))
-                .append(",\"id\":")
-                .append(quoted(entity.id()))
-                .append(document == null ? ",\"deleted\":true}" : "}");
-        String fields = document == null ? "" : fields(json(document));
-        return lines.append(fields.isEmpty() ? "" : ",")
-                .append(fields)
-                .append("}\n")
-                .toString()
-                .getBytes(UTF_8);
+        JsonObjectBuilder builder = JSON.createObjectBuilder()
+                .add("tenant", entity.tenant())
+                .add("type", entity.type())
+                .add("id", entity.id());
+        JsonObject metadata = (document == null ? builder.add("deleted", true) : builder).build();
+        String json = document == null ? "{}" : json(document);
+        long checksum = Stamp.checksum(parse(json))
+                + Stamp.checksum(
+                        JSON.createObjectBuilder().add(METADATA, metadata).build());
+        String fields = fields(json);
+        String rest = metadata.toString().substring(1) + (fields.isEmpty() ? "" : ",") + fields + "}\n";
+        return new EncodedDocument(
+                quoted(id(entity)), event.gateVersion(), document == null, checksum, rest.getBytes(UTF_8));
     }
 
     /** A digest has no colon, so it cannot equal a readable id. */
@@ -103,37 +100,27 @@ final class DocumentEncoder {
 
     /** Returns the text between the braces on one line. Valid JSON has line breaks only between tokens. */
     private static String fields(String json) {
-        check(json);
         return json.substring(json.indexOf('{') + 1, json.lastIndexOf('}'))
                 .replace('\n', ' ')
                 .replace('\r', ' ')
                 .strip();
     }
 
-    private static void check(String json) {
-        boolean reserved = false;
-        boolean valid;
+    private static JsonObject parse(String json) {
+        JsonObject document;
         try (JsonParser parser = JSON.createParser(new StringReader(json))) {
-            valid = parser.next() == JsonParser.Event.START_OBJECT;
-            int depth = 1;
-            while (valid && depth > 0) {
-                switch (parser.next()) {
-                    case START_OBJECT -> depth++;
-                    case END_OBJECT -> depth--;
-                    case KEY_NAME -> reserved |= depth == 1 && isReserved(parser.getString());
-                    default -> {}
-                }
-            }
-            valid = valid && !parser.hasNext();
+            document = parser.next() == JsonParser.Event.START_OBJECT ? parser.getObject() : null;
+            document = parser.hasNext() ? null : document;
         } catch (RuntimeException malformed) {
-            valid = false; // the parser's message may quote the payload
+            document = null; // the parser's message may quote the payload
         }
-        if (!valid) {
+        if (document == null) {
             throw new InvalidDocumentException("is not a JSON object");
         }
-        if (reserved) {
+        if (document.keySet().stream().anyMatch(DocumentEncoder::isReserved)) {
             throw new InvalidDocumentException("has the reserved field '" + METADATA + "'");
         }
+        return document;
     }
 
     private static String escaped(String name) {

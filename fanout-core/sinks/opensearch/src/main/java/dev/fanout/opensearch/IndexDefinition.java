@@ -12,14 +12,25 @@ import java.io.StringReader;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The user's mapping and settings, with the fields and settings that the sink depends on. */
 final class IndexDefinition {
 
+    /** Stored, so that the sink can read it if the mapping disables or filters {@code _source}. */
+    private static final String STAMP = """
+            "stamp": {"type": "keyword", "index": false, "doc_values": false, "store": true}""";
+
+    /** Adds the stamp to an index of an earlier release. */
+    static final JsonObject STAMP_MAPPING =
+            parse("mapping", "{\"properties\": {\"fanout\": {\"properties\": {" + STAMP + "}}}}");
+
     private static final JsonObject METADATA = parse("metadata", """
             {"properties": {"tenant": {"type": "keyword"}, "type": {"type": "keyword"},
-                            "id": {"type": "keyword", "index": false}, "deleted": {"type": "boolean"}}}""");
+                            "id": {"type": "keyword", "index": false}, "deleted": {"type": "boolean"},
+            """ + STAMP + "}}");
 
     private final JsonObject mapping;
     private final JsonObject settings;
@@ -37,6 +48,9 @@ final class IndexDefinition {
         if (properties.keySet().stream().anyMatch(DocumentEncoder::isReserved)) {
             throw new IllegalArgumentException("the mapping declares the reserved field 'fanout': rename the field");
         }
+        unsupported(declared).ifPresent(problem -> {
+            throw new IllegalArgumentException("the mapping " + problem);
+        });
         collectFields("", declared);
         mapping = JSON.createObjectBuilder(declared)
                 .add("properties", JSON.createObjectBuilder(properties).add(DocumentEncoder.METADATA, METADATA))
@@ -50,6 +64,23 @@ final class IndexDefinition {
         JsonObjectBuilder all = JSON.createObjectBuilder();
         flat.forEach(all::add);
         settings = all.build();
+    }
+
+    /** Returns why the sink cannot work with a mapping, and the remedy. */
+    static Optional<String> unsupported(JsonObject mapping) {
+        if (mapping.get("_routing") instanceof JsonObject routing && is(routing.get("required"), true)) {
+            return Optional.of("requires routing, which the sink does not set: remove \"_routing\"");
+        }
+        if (is(mapping.get("enabled"), false)) {
+            return Optional.of("indexes no field, so the alias cannot hide tombstones: replace \"enabled\": false with"
+                    + " \"dynamic\": false");
+        }
+        return Optional.empty();
+    }
+
+    /** OpenSearch also accepts a boolean as a string. */
+    private static boolean is(@Nullable JsonValue value, boolean expected) {
+        return String.valueOf(value).replace("\"", "").equals(String.valueOf(expected));
     }
 
     /** Returns the body of a request that creates an index. */

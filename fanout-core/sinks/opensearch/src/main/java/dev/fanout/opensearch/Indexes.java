@@ -8,6 +8,7 @@ import dev.fanout.opensearch.RestApi.Reply;
 import jakarta.json.JsonObject;
 import jakarta.json.JsonObjectBuilder;
 import jakarta.json.JsonValue;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,7 +22,7 @@ import java.util.regex.Pattern;
  */
 final class Indexes {
 
-    private static final int NONE = -1;
+    static final int NONE = -1;
     private static final JsonObject WITHOUT_TOMBSTONES = IndexDefinition.parse("filter", """
             {"bool": {"must_not": {"term": {"fanout.deleted": true}}}}""");
 
@@ -51,8 +52,60 @@ final class Indexes {
         if (active != NONE) {
             return active;
         }
-        create(0, true);
+        open(0);
         return 0;
+    }
+
+    /** Returns the generation that serves searches, or {@link #NONE}. Throws if searches see other documents too. */
+    int serving() throws InterruptedException {
+        SearchAlias alias = searchAlias();
+        requireExact(alias);
+        return alias.generation();
+    }
+
+    /** Throws if searches would not see the writes to a generation, or the sink cannot work with its index. */
+    void check(int generation) throws InterruptedException {
+        SearchAlias alias = searchAlias();
+        refuseReplaced(generation, alias.generation());
+        if (alias.generation() == generation) {
+            requireExact(alias);
+        }
+        prepareMapping(generation);
+    }
+
+    /** Refuses a mapping that a template has made unusable, and adds the stamp to one of an earlier release. */
+    private void prepareMapping(int generation) throws InterruptedException {
+        String index = index(generation);
+        Reply reply = api.send("GET", "/" + index, null);
+        // Writes report these faults too, so a client that may not read the mapping keeps working.
+        if (reply.status() == 403 || !(description(reply, index).get("mappings") instanceof JsonObject mapping)) {
+            return;
+        }
+        Optional<String> problem = IndexDefinition.unsupported(mapping);
+        if (problem.isPresent()) {
+            throw new OutageException(
+                    "the mapping of " + index + " " + problem.get() + " in the index template, and rebuild the child",
+                    null);
+        }
+        if (!object(mapping, "properties", DocumentEncoder.METADATA, "properties")
+                .containsKey(Stamp.FIELD)) {
+            mapStamp(generation);
+        }
+    }
+
+    void mapStamp(int generation) throws InterruptedException {
+        requireAcknowledged(
+                api.send("PUT", "/" + index(generation) + "/_mapping", IndexDefinition.STAMP_MAPPING),
+                "add the field " + Stamp.PATH + " to " + index(generation));
+    }
+
+    /** Returns whether a pipeline or the mapping can make the stored {@code _source} differ from the sent one. */
+    boolean sourceDiffers(int generation) throws InterruptedException {
+        JsonObject description = description(api.send("GET", "/" + index(generation), null), index(generation));
+        JsonObject settings = object(description, "settings", "index");
+        return !object(description, "mappings", "_source").isEmpty()
+                || !settings.getString("default_pipeline", "_none").equals("_none")
+                || !settings.getString("final_pipeline", "_none").equals("_none");
     }
 
     /** Creates a generation's index unless it exists or was replaced. */
@@ -62,25 +115,35 @@ final class Indexes {
         if (active != generation) {
             create(generation, generation == 0);
         }
+        if (generation == 0 && active == NONE && active() == NONE) {
+            moveAlias(0); // the index existed without the alias
+        }
     }
 
     /** Recreates the serving index, which discards its versions and applies the current mapping. */
     void reset(int generation) throws InterruptedException {
-        int active = active();
+        SearchAlias alias = searchAlias();
+        int active = alias.generation();
         refuseReplaced(generation, active);
         drop(generation);
         create(generation, active == generation || active == NONE);
+        if (active == generation && !alias.isExact()) {
+            moveAlias(generation);
+        }
+    }
+
+    void activate(int generation) throws InterruptedException {
+        SearchAlias alias = searchAlias();
+        refuseReplaced(generation, alias.generation());
+        if (alias.generation() != generation || !alias.isExact()) {
+            // Without a refresh, searches would miss the last second of the backfill.
+            refresh(generation);
+            moveAlias(generation);
+        }
     }
 
     /** Moves the search alias in one atomic request. */
-    void activate(int generation) throws InterruptedException {
-        int active = active();
-        refuseReplaced(generation, active);
-        if (active == generation) {
-            return;
-        }
-        // Without a refresh, searches would miss the last second of the backfill.
-        refresh(generation);
+    private void moveAlias(int generation) throws InterruptedException {
         JsonObjectBuilder remove =
                 JSON.createObjectBuilder().add("index", name + ".g*").add("alias", name);
         JsonObjectBuilder add = JSON.createObjectBuilder()
@@ -119,13 +182,49 @@ final class Indexes {
         }
     }
 
+    /** Returns an index's settings and mapping, or nothing if it is missing, which the next write reports. */
+    private static JsonObject description(Reply reply, String index) {
+        return reply.status() == 404 ? JsonValue.EMPTY_JSON_OBJECT : object(reply.require("read " + index), index);
+    }
+
+    private static JsonObject object(JsonObject root, String... path) {
+        JsonObject object = root;
+        for (String key : path) {
+            object = object.get(key) instanceof JsonObject child ? child : JsonValue.EMPTY_JSON_OBJECT;
+        }
+        return object;
+    }
+
+    /**
+     * The state of the search alias.
+     *
+     * @param generation the highest generation that has the alias
+     * @param isExact whether the alias covers no other index and hides tombstones
+     */
+    private record SearchAlias(int generation, boolean isExact) {}
+
+    private void requireExact(SearchAlias alias) {
+        if (!alias.isExact()) {
+            throw new OutageException(
+                    "the alias '" + name + "' must refer to " + index(alias.generation()) + " alone, with the filter "
+                            + WITHOUT_TOMBSTONES + ": correct the alias, or rebuild the child in place",
+                    null);
+        }
+    }
+
     private int active() throws InterruptedException {
+        return searchAlias().generation();
+    }
+
+    private SearchAlias searchAlias() throws InterruptedException {
         Reply reply = api.send("GET", "/" + name + "/_alias", null);
         if (reply.isIndexMissing()) {
-            return NONE;
+            return new SearchAlias(NONE, true);
         }
+        JsonObject members = reply.require("read the alias " + name);
         int active = NONE;
-        for (String index : reply.require("read the alias " + name).keySet()) {
+        boolean exact = members.size() <= 1;
+        for (String index : members.keySet()) {
             Matcher own = indexName.matcher(index);
             if (!own.matches()) {
                 throw new OutageException(
@@ -134,8 +233,11 @@ final class Indexes {
                         null);
             }
             active = Math.max(active, Integer.parseInt(own.group(1)));
+            // An operator may have extended the filter.
+            exact &= !(object(members, index, "aliases").get(name) instanceof JsonObject alias)
+                    || object(alias, "filter").toString().contains("fanout.deleted");
         }
-        return active;
+        return new SearchAlias(active, exact);
     }
 
     private void refuseReplaced(int generation, int active) {

@@ -26,8 +26,8 @@ import org.opensearch.client.opensearch.OpenSearchClient;
  * Keeps one OpenSearch document per entity. Declare it with {@link ChildSpec#selfGated}, and search through the alias
  * that has the sink's name.
  *
- * <p>The sink sends bulk requests with {@link Event#gateVersion()} as the external version, and treats a version
- * conflict as applied. A delete writes a tombstone document that the alias hides, so a late write cannot restore the
+ * <p>The sink sends bulk requests with {@link Event#gateVersion()} as the external version. After a version
+ * conflict it reads the document, and overwrites it unless it holds the same event or a newer one. A delete writes a tombstone document that the alias hides, so a late write cannot restore the
  * entity. A document that the index refuses parks its entity. An outage, throttling or an authentication error parks
  * nothing.
  *
@@ -36,11 +36,16 @@ import org.opensearch.client.opensearch.OpenSearchClient;
  */
 public final class OpenSearchSink implements Projection, Inspectable<Projection>, Inventory {
 
+    /** How often a generation that receives events checks its alias and mapping. */
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+
+    private final ConflictResolver conflicts = new ConflictResolver();
     private final RestApi api;
     private final IndexDefinition definition;
     private final Indexes indexes;
     private final DocumentEncoder encoder;
     private final StoredDocuments documents;
+    private final DocumentListing listing;
     private final int maxBulkBytes;
     private final Duration drillEvery;
     private final Generation initial;
@@ -51,6 +56,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         this.indexes = new Indexes(api, builder.name, definition);
         this.encoder = encoder;
         this.documents = new StoredDocuments(api, indexes);
+        this.listing = new DocumentListing(api, indexes);
         this.maxBulkBytes = builder.maxBulkBytes;
         this.drillEvery = builder.drillEvery;
         this.initial = new Generation(0, false);
@@ -136,28 +142,36 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
     @Override
     public Map<EntityRef, Long> held(Collection<EntityRef> entities) throws InterruptedException {
-        return documents.versions(indexes.ensureActive(), List.copyOf(entities));
+        int generation = indexes.serving();
+        return generation == Indexes.NONE ? Map.of() : documents.versions(generation, List.copyOf(entities));
     }
 
     @Override
     public List<EntityRef> list(@Nullable EntityRef after, int limit) throws InterruptedException {
-        return documents.list(indexes.ensureActive(), after, limit);
+        int generation = indexes.serving();
+        return generation == Indexes.NONE ? List.of() : listing.list(generation, after, limit);
     }
 
     @Override
     public void reapply(Event event) throws InterruptedException {
-        Outcome outcome = new Generation(indexes.ensureActive(), true).apply(event);
+        int generation = indexes.ensureActive();
+        indexes.check(generation);
+        Outcome outcome = new Generation(generation, true).writer.repair(event);
         if (outcome instanceof Outcome.Failed failed) {
             throw new FanoutException(event.entity() + " was not repaired: " + failed.cause(), failed.cause());
         }
         if (outcome instanceof Outcome.Park park) {
             throw new FanoutException(event.entity() + " was not repaired: " + park.why());
         }
+        if (!outcome.acknowledged()) {
+            throw new FanoutException(event.entity() + " was not repaired, because its document may be newer or the"
+                    + " request timed out: verify and repair it again");
+        }
     }
 
     @Override
     public void remove(EntityRef entity) throws InterruptedException {
-        documents.remove(indexes.ensureActive(), entity);
+        listing.remove(indexes.ensureActive(), entity);
     }
 
     /** Writes to one generation. It creates the index at most once, so a deleted index is reported, not hidden. */
@@ -166,12 +180,13 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         private final int number;
         private final BulkWriter writer;
         private volatile boolean opened;
+        private volatile long nextCheck = System.nanoTime();
 
         Generation(int number, boolean opened) {
             this.number = number;
             this.opened = opened;
             BulkOutcomes outcomes = new BulkOutcomes(indexes.index(number), definition);
-            this.writer = new BulkWriter(api, indexes.writeAlias(number), encoder, outcomes, maxBulkBytes);
+            this.writer = new BulkWriter(api, indexes, number, encoder, outcomes, conflicts, maxBulkBytes);
         }
 
         @Override
@@ -181,13 +196,17 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
         @Override
         public List<Outcome> apply(List<Event> batch) throws InterruptedException {
-            if (!opened) {
-                try {
+            try {
+                if (!opened) {
                     indexes.open(number);
-                } catch (OutageException outage) {
-                    return List.of(Outcome.failed(outage));
+                    opened = true;
                 }
-                opened = true;
+                if (System.nanoTime() - nextCheck >= 0) {
+                    indexes.check(number);
+                    nextCheck = System.nanoTime() + CHECK_INTERVAL.toNanos();
+                }
+            } catch (OutageException outage) {
+                return List.of(Outcome.failed(outage));
             }
             return writer.write(batch);
         }
@@ -302,7 +321,8 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
          *
          * @return the sink
          * @throws IllegalStateException if the mapping or the document function is missing
-         * @throws IllegalArgumentException if the mapping or the settings are not JSON objects, or use a reserved name
+         * @throws IllegalArgumentException if the mapping or the settings are not JSON objects or use a reserved name, or
+         *     if the mapping requires routing or is disabled
          */
         public OpenSearchSink build() {
             if (mapping == null || document == null) {

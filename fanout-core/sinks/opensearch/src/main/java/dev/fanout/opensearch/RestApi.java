@@ -46,6 +46,9 @@ final class RestApi {
     private static final Pattern ERROR_RESPONSE =
             Pattern.compile("status line \\[HTTP/\\S+ (\\d{3})[^{]*(.*)", Pattern.DOTALL);
 
+    private static final String BULK_RESPONSE_FIELDS = "error,ingest_took,items.*.status,items.*._index,items.*.result,"
+            + "items.*.error.type,items.*.error.reason,items.*.error.caused_by.reason";
+
     private final OpenSearchGenericClient client;
     private final Duration timeout;
 
@@ -70,8 +73,19 @@ final class RestApi {
             return error("reason");
         }
 
+        /** Returns the reason of the error's direct cause, which may also quote a document. */
+        String causeReason() {
+            return body.get("error") instanceof JsonObject error && error.get("caused_by") instanceof JsonObject cause
+                    ? cause.getString("reason", "")
+                    : "";
+        }
+
         boolean isIndexMissing() {
             return errorType().equals("index_not_found_exception");
+        }
+
+        boolean isConflict() {
+            return errorType().equals("version_conflict_engine_exception");
         }
 
         boolean isUnauthorized() {
@@ -115,9 +129,7 @@ final class RestApi {
     /** Starts a bulk request. With {@code require_alias}, a write to a missing index fails instead of creating it. */
     Call startBulk(String alias, byte[] lines) {
         Map<String, String> query = Map.of(
-                "require_alias", "true",
-                "timeout", timeout.toMillis() + "ms",
-                "filter_path", "error,items.*.status,items.*.error.type,items.*.error.reason");
+                "require_alias", "true", "timeout", timeout.toMillis() + "ms", "filter_path", BULK_RESPONSE_FIELDS);
         return start("POST", "/" + alias + "/_bulk", query, Body.from(lines, "application/x-ndjson"));
     }
 

@@ -207,6 +207,49 @@ class OpenSearchEngineTest {
     }
 
     @Test
+    void updates_deletes_and_erasures_take_effect_after_updates_by_query_with_or_without_stamps() throws Exception {
+        server.createAsEarlierRelease(name);
+        OpenSearchSink sink = start(server.sink(name));
+        deliver(rename(PUMP, "pump"), rename(VALVE, "secret"), rename(TANK, "tank"));
+        for (EntityRef entity : List.of(PUMP, VALVE)) {
+            server.ok(
+                    "PUT",
+                    "/" + name + ".g0/_doc/" + OpenSearchSink.documentId(entity),
+                    OpenSearchIndexFeaturesTest.source(entity, "secret"));
+        }
+        server.updateByQuery(name, 3);
+
+        fanout.erase(VALVE);
+        deliver(rename(PUMP, "renamed"), Append.to(TANK).deleted());
+
+        assertThat(server.search(name + ".g0")).containsOnly(entry(PUMP, "renamed"), entry(VALVE, ""), entry(TANK, ""));
+        assertThat(fanout.children().parked(CHILD)).isEmpty();
+        assertThat(mismatches(sink)).isEmpty();
+    }
+
+    @Test
+    void verify_finds_and_repairs_what_other_writers_changed() throws Exception {
+        OpenSearchSink sink = start(server.sink(name));
+        deliver(rename(PUMP, "pump"), rename(VALVE, "valve"), rename(TANK, "tank"));
+        await().atMost(LIMIT)
+                .until(() -> fanout.children().verify(CHILD, sink, "").compared() == 3);
+        server.updateByQuery(name, 1);
+        server.ok("POST", "/" + name + "/_update/default:asset:pump", "{\"doc\": {\"name\": \"manual\"}}");
+        server.ok("PUT", "/" + name + "/_doc/manual", "{\"name\": \"manual\"}");
+
+        List<Mismatch> found = mismatches(sink);
+        assertThat(found)
+                .extracting(Mismatch::entity, Mismatch::kind)
+                .containsExactly(tuple(PUMP, Kind.STALE), tuple(EntityRef.of("_document", "manual"), Kind.EXCESS));
+        for (Mismatch mismatch : found) {
+            fanout.children().repair(CHILD, sink, mismatch);
+        }
+
+        assertThat(mismatches(sink)).isEmpty();
+        assertThat(server.search(name)).containsOnly(entry(PUMP, "pump"), entry(VALVE, "valve"), entry(TANK, "tank"));
+    }
+
+    @Test
     void a_deleted_index_is_reported_until_a_rebuild_restores_it() throws Exception {
         start(server.sink(name));
         deliver(rename(PUMP, "pump"));

@@ -24,7 +24,8 @@ final class OpenSearchNode {
         runner.build(OpenSearchRunner.newConfigs()
                 .basePath(arguments[0])
                 .numOfNode(1)
-                .moduleTypes("org.opensearch.transport.Netty4Plugin")
+                .moduleTypes("org.opensearch.transport.Netty4Plugin,org.opensearch.index.reindex.ReindexPlugin,"
+                        + "org.opensearch.ingest.common.IngestCommonPlugin")
                 .disableESLogger());
         runner.ensureYellow();
         System.out.println("node is ready");

@@ -111,6 +111,17 @@ class OpenSearchSinkTest {
     }
 
     @Test
+    void a_conflict_between_dynamic_mappings_parks_only_if_it_persists() throws Exception {
+        String refused = """
+                {"index": {"status": 400, "error": {"type": "illegal_argument_exception",
+                 "reason": "mapper [secret] cannot be changed from type [long] to [float]"}}}""";
+        responder = (exchange, documents) -> items(exchange, List.of(bulks.size() == 2 ? CREATED : refused));
+
+        assertThat(sink().build().apply(named(PUMP, 1, "one"))).isEqualTo(Outcome.applied());
+        assertThat(parkCause(sink().build().apply(named(PUMP, 2, "two")))).doesNotContain("secret");
+    }
+
+    @Test
     void a_request_that_is_too_large_is_split() throws Exception {
         responder =
                 (exchange, documents) -> reply(exchange, documents > 1 ? 413 : 200, "{\"items\": [" + CREATED + "]}");
@@ -188,6 +199,11 @@ class OpenSearchSinkTest {
         assertThatThrownBy(() -> sink().settings("{\"translog\": {\"durability\": \"async\"}}")
                         .build())
                 .hasMessageContaining("survive a crash");
+        assertThatThrownBy(() ->
+                        sink().mapping("{\"_routing\": {\"required\": true}}").build())
+                .hasMessageContaining("requires routing");
+        assertThatThrownBy(() -> sink().mapping("{\"enabled\": false}").build())
+                .hasMessageContaining("cannot hide tombstones");
         assertThatThrownBy(() -> sink().maxBulkBytes(0)).hasMessageContaining("at least 1");
         assertThatThrownBy(() -> sink().requestTimeout(Duration.ZERO)).hasMessageContaining("1 ms");
     }

@@ -54,9 +54,10 @@ class OpenSearchWritesTest {
 
         assertThat(server.search(name)).containsOnly(entry(VALVE, "late"));
         assertThat(server.ok("GET", "/" + name + "/_doc/" + OpenSearchSink.documentId(PUMP), null)
-                        .getJsonObject("_source"))
-                .hasToString(
-                        "{\"fanout\":{\"tenant\":\"default\",\"type\":\"asset\",\"id\":\"pump\",\"deleted\":true}}");
+                        .getJsonObject("_source")
+                        .toString())
+                .matches("\\{\"fanout\":\\{\"stamp\":\"3:3:\\w+\","
+                        + "\"tenant\":\"default\",\"type\":\"asset\",\"id\":\"pump\",\"deleted\":true}}");
     }
 
     @Test
@@ -237,7 +238,7 @@ class OpenSearchWritesTest {
         return ((Outcome.Park) outcome).why();
     }
 
-    private static void applyAll(Projection projection, List<Event> events) throws Exception {
+    static void applyAll(Projection projection, List<Event> events) throws Exception {
         assertThat(projection.apply(events)).hasSameSizeAs(events).containsOnly(Outcome.applied());
     }
 }

@@ -112,8 +112,12 @@ final class TestServer {
     }
 
     Reply send(String method, String path, String json) {
+        return send(method, path, Map.of(), json);
+    }
+
+    private Reply send(String method, String path, Map<String, String> query, String json) {
         try {
-            return api.send(method, path, json == null ? null : IndexDefinition.parse("body", json));
+            return api.send(method, path, query, json == null ? null : IndexDefinition.parse("body", json));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(interrupted);
@@ -121,9 +125,38 @@ final class TestServer {
     }
 
     JsonObject ok(String method, String path, String json) {
-        Reply reply = send(method, path, json);
+        return ok(method, path, Map.of(), json);
+    }
+
+    JsonObject ok(String method, String path, Map<String, String> query, String json) {
+        Reply reply = send(method, path, query, json);
         assertThat(reply.isOk()).as("%s %s: %s", method, path, reply).isTrue();
         return reply.body();
+    }
+
+    /** Writes a document with an external version. */
+    void put(String path, long version, String json) {
+        ok("PUT", path, Map.of("version_type", "external", "version", Long.toString(version)), json);
+    }
+
+    void updateByQuery(String index, int times) {
+        for (int i = 0; i < times; i++) {
+            ok("POST", "/" + index + "/_refresh", null);
+            assertThat(ok("POST", "/" + index + "/_update_by_query", null).getInt("updated"))
+                    .isPositive();
+        }
+    }
+
+    /** Creates generation 0 as the releases without {@code fanout.stamp} did. */
+    void createAsEarlierRelease(String name) {
+        ok("PUT", "/" + name + ".g0", """
+                {"settings": {"index.gc_deletes": "-1", "index.translog.durability": "request"},
+                 "mappings": {"dynamic": "strict", "properties": {"name": {"type": "keyword"}, "fanout": {"properties": {
+                     "tenant": {"type": "keyword"}, "type": {"type": "keyword"},
+                     "id": {"type": "keyword", "index": false}, "deleted": {"type": "boolean"}}}}},
+                 "aliases": {"%s.g0.write": {},
+                             "%s": {"filter": {"bool": {"must_not": {"term": {"fanout.deleted": true}}}}}}}
+                """.formatted(name, name));
     }
 
     Set<String> indexes(String name) {

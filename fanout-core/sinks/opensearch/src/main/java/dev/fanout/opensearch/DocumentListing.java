@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.opensearch;
+
+import static dev.fanout.opensearch.RestApi.JSON;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.fanout.EntityRef;
+import dev.fanout.opensearch.RestApi.Reply;
+import jakarta.json.JsonArray;
+import jakarta.json.JsonObject;
+import jakarta.json.JsonObjectBuilder;
+import jakarta.json.JsonString;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists and removes the documents of an index, for verification and repairs.
+ *
+ * <p>A stray is a document that no event can reach: it lacks the {@code fanout} fields, or has another id or routing
+ * than they imply. It is listed as an entity of the type {@value #STRAY}, which verification reports as excess.
+ */
+final class DocumentListing {
+
+    private static final String STRAY = "_document";
+
+    private static final String HAS_ENTITY = """
+            {"bool": {"filter": [{"exists": {"field": "fanout.tenant"}}, {"exists": {"field": "fanout.type"}},
+                                 {"exists": {"field": "fanout.id"}}]}}""";
+    private static final JsonObject WITH_ENTITY = IndexDefinition.parse("query", HAS_ENTITY);
+    private static final JsonObject WITHOUT_ENTITY =
+            IndexDefinition.parse("query", "{\"bool\": {\"must_not\": " + HAS_ENTITY + "}}");
+    private static final JsonObject SEARCH = IndexDefinition.parse("search", """
+            {"_source": false, "track_total_hits": false, "seq_no_primary_term": true,
+             "sort": ["fanout.tenant", "fanout.type", "fanout.id"]}""");
+
+    private final RestApi api;
+    private final Indexes indexes;
+
+    DocumentListing(RestApi api, Indexes indexes) {
+        this.api = api;
+        this.indexes = indexes;
+    }
+
+    /** The last page holds documents without an entity. They have no sort key, so a listing has one such page. */
+    List<EntityRef> list(int generation, @Nullable EntityRef after, int limit) throws InterruptedException {
+        JsonObjectBuilder search = search(WITH_ENTITY, limit);
+        if (after == null) {
+            indexes.refresh(generation);
+        } else if (after.type().equals(STRAY)) {
+            return List.of();
+        } else {
+            search.add("search_after", JSON.createArrayBuilder(List.of(after.tenant(), after.type(), after.id())));
+        }
+        List<EntityRef> page = new ArrayList<>();
+        EntityRef last = null;
+        for (JsonObject hit : hits(generation, search)) {
+            EntityRef entity = entity(hit);
+            page.add(isStray(hit) || entity == null ? stray(hit) : entity);
+            last = entity == null ? last : entity;
+        }
+        if (page.isEmpty()) {
+            return hits(generation, search(WITHOUT_ENTITY, limit)).stream()
+                    .map(DocumentListing::stray)
+                    .toList();
+        }
+        if (last != null && !last.equals(page.get(page.size() - 1))) {
+            page.add(last); // the next page starts after the last element, so that must be a sort key
+        }
+        return page;
+    }
+
+    void remove(int generation, EntityRef entity) throws InterruptedException {
+        if (!entity.type().equals(STRAY)) {
+            delete(generation, entity, JSON.createObjectBuilder().add("_id", DocumentEncoder.id(entity)));
+            return;
+        }
+        indexes.refresh(generation);
+        JsonObject byId = JSON.createObjectBuilder()
+                .add("term", JSON.createObjectBuilder().add("_id", entity.id()))
+                .build();
+        for (JsonObject hit : hits(generation, search(byId, 1_000))) {
+            if (isStray(hit)) {
+                // Conditional, because a delivery may have replaced the stray with the entity's document.
+                JsonObjectBuilder target = JSON.createObjectBuilder()
+                        .add("_id", entity.id())
+                        .add("if_seq_no", hit.getJsonNumber("_seq_no"))
+                        .add("if_primary_term", hit.getJsonNumber("_primary_term"));
+                if (hit.get("_routing") instanceof JsonString routing) {
+                    target.add("routing", routing);
+                }
+                delete(generation, entity, target);
+            }
+        }
+    }
+
+    /** MUST NOT carry an external version: such a delete creates a missing index, even with {@code require_alias}. */
+    private void delete(int generation, EntityRef entity, JsonObjectBuilder target) throws InterruptedException {
+        String line = JSON.createObjectBuilder().add("delete", target).build() + "\n";
+        String action = "remove " + entity + " from " + indexes.index(generation);
+        JsonObject item = api.await(api.startBulk(indexes.writeAlias(generation), line.getBytes(UTF_8)))
+                .require(action)
+                .getJsonArray("items")
+                .getJsonObject(0)
+                .getJsonObject("delete");
+        Reply reply = new Reply(item.getInt("status"), item);
+        if (item.containsKey("error") && !reply.isConflict()) {
+            reply.require(action);
+        }
+    }
+
+    private static JsonObjectBuilder search(JsonObject query, int size) {
+        return JSON.createObjectBuilder(SEARCH).add("query", query).add("size", size);
+    }
+
+    private List<JsonObject> hits(int generation, JsonObjectBuilder search) throws InterruptedException {
+        String index = indexes.index(generation);
+        return api.send(
+                        "POST",
+                        "/" + index + "/_search",
+                        Map.of("allow_partial_search_results", "false"),
+                        search.build())
+                .require("search " + index)
+                .getJsonObject("hits")
+                .getJsonArray("hits")
+                .getValuesAs(JsonObject.class);
+    }
+
+    private static boolean isStray(JsonObject hit) {
+        EntityRef entity = entity(hit);
+        return entity == null
+                || hit.containsKey("_routing")
+                || !hit.getString("_id").equals(DocumentEncoder.id(entity));
+    }
+
+    private static EntityRef stray(JsonObject hit) {
+        return EntityRef.of(STRAY, hit.getString("_id"));
+    }
+
+    private static @Nullable EntityRef entity(JsonObject hit) {
+        JsonArray key = hit.getJsonArray("sort");
+        try {
+            return new EntityRef(key.getString(0, ""), key.getString(1, ""), key.getString(2, ""));
+        } catch (IllegalArgumentException invalid) {
+            return null;
+        }
+    }
+}

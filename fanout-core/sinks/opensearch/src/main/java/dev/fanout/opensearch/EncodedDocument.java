@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.opensearch;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.Arrays;
+
+/** An event's document, which can be turned into the two lines of a bulk request under several conditions. */
+final class EncodedDocument {
+
+    private final String quotedId;
+    private final long gateVersion;
+    private final boolean tombstone;
+    private final long checksum;
+
+    /** The document line from the field after the stamp. */
+    private final byte[] rest;
+
+    EncodedDocument(String quotedId, long gateVersion, boolean tombstone, long checksum, byte[] rest) {
+        this.quotedId = quotedId;
+        this.gateVersion = gateVersion;
+        this.tombstone = tombstone;
+        this.checksum = checksum;
+        this.rest = rest;
+    }
+
+    long gateVersion() {
+        return gateVersion;
+    }
+
+    boolean isTombstone() {
+        return tombstone;
+    }
+
+    long checksum() {
+        return checksum;
+    }
+
+    /** Returns a write that succeeds if the stored {@code _version} is below the given one. */
+    byte[] ifBelow(long version) {
+        return lines("\"version_type\":\"external\",\"version\":" + version, version);
+    }
+
+    /** Returns a write that succeeds unless a newer event or another writer has changed the stored document. */
+    byte[] replacing(StoredDocument stored) {
+        // This form keeps _version equal to the gate version, so the entity's next event needs only one request.
+        if (stored.version() <= gateVersion) {
+            return lines("\"version_type\":\"external_gte\",\"version\":" + gateVersion, gateVersion);
+        }
+        return lines(
+                "\"if_seq_no\":" + stored.sequenceNumber() + ",\"if_primary_term\":" + stored.primaryTerm(),
+                stored.version() + 1);
+    }
+
+    private byte[] lines(String condition, long documentVersion) {
+        // A default pipeline expects the user's fields. It could fail on a tombstone, drop it or add data to it.
+        String pipeline = tombstone ? ",\"pipeline\":\"_none\"" : "";
+        String stamp = new Stamp(gateVersion, documentVersion, checksum).format();
+        byte[] head = ("{\"index\":{\"_id\":" + quotedId + "," + condition + pipeline + "}}\n{\""
+                        + DocumentEncoder.METADATA + "\":{\"" + Stamp.FIELD + "\":\"" + stamp + "\",")
+                .getBytes(UTF_8);
+        byte[] lines = Arrays.copyOf(head, head.length + rest.length);
+        System.arraycopy(rest, 0, lines, head.length, rest.length);
+        return lines;
+    }
+}
