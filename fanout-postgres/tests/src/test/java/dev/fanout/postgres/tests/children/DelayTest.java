@@ -46,8 +46,14 @@ class DelayTest {
         try (Yard yard = yard()) {
             for (int i = 1; i <= 12; i++) {
                 yard.append("e" + i % 4);
-                // spread over the time that the first ones wait
-                Awaitility.await().pollDelay(Duration.ofMillis(150)).until(() -> true);
+                // The log then has records with different due times, and the first ones become due during the loop.
+                int appended = i;
+                Awaitility.await()
+                        .atMost(Engines.PATIENCE)
+                        .pollInterval(Duration.ofMillis(25))
+                        .until(() -> database.number(
+                                        "select count(*) from fanout.log where committed_at < clock_timestamp() - interval '150 ms'")
+                                >= appended);
             }
             Awaitility.await().atMost(Engines.PATIENCE).until(() -> ages.size() == 12);
             yard.awaitDrained();

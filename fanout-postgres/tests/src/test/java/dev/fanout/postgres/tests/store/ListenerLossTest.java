@@ -93,8 +93,9 @@ class ListenerLossTest {
             long before = proxy.roundTrips();
             parts.append(database.dataSource(), "a0");
             heard.awaitAppended(1);
-            await().pollDelay(Duration.ofSeconds(3)).until(() -> true);
-            assertThat(proxy.roundTrips() - before).isLessThanOrEqualTo(1);
+            await().during(Duration.ofSeconds(3))
+                    .atMost(Duration.ofSeconds(30))
+                    .untilAsserted(() -> assertThat(proxy.roundTrips() - before).isLessThanOrEqualTo(1));
         }
     }
 
