@@ -9,7 +9,7 @@
   <version>0.1.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>fanout</name>
-  <description>An outbox over PostgreSQL, and projections that stay behind it by a number you can query.</description>
+  <description>A transactional outbox for PostgreSQL, with ordered delivery to projections and queues.</description>
   <inceptionYear>2026</inceptionYear>
   <licenses>
     <license>
@@ -32,7 +32,6 @@
     <module>fanout-core/sinks/redis</module>
     <module>fanout-postgres/spring-boot-starter</module>
     <module>fanout-testkit/spring-boot</module>
-    <module>fanout-testkit/benchmarks</module>
     <module>docs/examples/jdk-catalog</module>
     <module>docs/examples/spring-shop</module>
     <module>docs/snippets</module>
@@ -46,7 +45,7 @@
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <!-- one fixed time in every archive entry: two builds of one commit are the same bytes -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <!-- fanout-core, fanout-postgres and fanout-testkit say false -->
+    <!-- The published modules set these to false. -->
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!--
@@ -57,11 +56,13 @@
     <!-- of the JVMs that run the tests: none lives long enough to be worth a second compiler; huge pages are Linux's alone -->
     <jvm.memory>-XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</jvm.memory>
     <argLine>${jvm.memory} -XX:TieredStopAtLevel=1</argLine>
-    <!-- what the default run leaves to the profile long: tests with this tag, and the bug checker on the example and on code that only tests run -->
+    <!-- The profile long runs the tests with this tag. -->
     <excludedGroups>long</excludedGroups>
-    <errorprone.excluded>-XepExcludedPaths:.*[/\\]dev[/\\]fanout[/\\](benchmarks|examples|testkit[/\\](contract|memory|simulation))[/\\].*</errorprone.excluded>
-    <!-- Error Prone on test sources. The default build runs only the checks that find tests that cannot fail. -->
-    <errorprone.tests>-XepDisableAllChecks -Xep:CheckReturnValue -Xep:MissingFail -Xep:TryFailThrowable -Xep:DeadException -Xep:UnusedMethod</errorprone.tests>
+    <!-- The profiles bind these steps to a phase. Maven does not download or load a plugin whose phase is none. -->
+    <checks.phase>none</checks.phase>
+    <docs.phase>none</docs.phase>
+    <!-- false in the modules that have tests listed in .mvn/legacy-tests.properties -->
+    <legacy-tests.skip>true</legacy-tests.skip>
 
     <slf4j.version>2.0.17</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -323,7 +324,7 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>environment-and-convergence</id>
+            <id>environment</id>
             <goals>
               <goal>enforce</goal>
             </goals>
@@ -335,6 +336,17 @@
                 <requireMavenVersion>
                   <version>[3.8,)</version>
                 </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+          <execution>
+            <id>convergence</id>
+            <phase>${checks.phase}</phase>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
                 <dependencyConvergence/>
               </rules>
             </configuration>
@@ -384,47 +396,7 @@
           <version>${plugin.compiler.version}</version>
           <configuration>
             <parameters>true</parameters>
-            <showWarnings>true</showWarnings>
-            <showDeprecation>true</showDeprecation>
-            <compilerArgs>
-              <!--
-                processing: claims that JUnit's and jspecify's annotations have no processor, which is so by design.
-                classfile: complains about annotations inside other people's jars whose classes they left out.
-              -->
-              <arg>-Xlint:all,-processing,-classfile</arg>
-              <arg>-Werror</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.fanout ${errorprone.excluded}</arg>
-            </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
-          <executions>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <!-- of the bug checker, what finds tests that can't fail: all of it takes four times as long as the compiler -->
-                <compilerArgs combine.self="override">
-                  <arg>-Xlint:all,-processing,-classfile</arg>
-                  <arg>-Werror</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode ${errorprone.tests}</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
@@ -465,7 +437,7 @@
           <executions>
             <execution>
               <id>format</id>
-              <phase>verify</phase>
+              <phase>${checks.phase}</phase>
               <goals>
                 <goal>check</goal>
               </goals>
@@ -493,6 +465,7 @@
           <executions>
             <execution>
               <id>sources</id>
+              <phase>${docs.phase}</phase>
               <goals>
                 <goal>jar-no-fork</goal>
               </goals>
@@ -519,6 +492,7 @@
           <executions>
             <execution>
               <id>javadoc</id>
+              <phase>${docs.phase}</phase>
               <goals>
                 <goal>jar</goal>
               </goals>
@@ -548,19 +522,39 @@
   </build>
 
   <profiles>
-    <!-- what the default run leaves out, and no other test; with clean, or nothing is compiled and checked again -->
+    <!-- The tests that the default build leaves out, and no others. -->
     <profile>
       <id>long</id>
       <modules>
+        <module>fanout-testkit/benchmarks</module>
         <module>fanout-postgres/spring-boot-starter/boot4-tests</module>
         <module>fanout-postgres/spring-boot-starter/host-tests</module>
       </modules>
       <properties>
         <groups>long</groups>
         <excludedGroups/>
-        <errorprone.excluded/>
-        <!-- All of Error Prone, without NullAway, on every test source that .mvn/legacy-tests.properties does not list. -->
-        <errorprone.tests>-XepDisableWarningsInGeneratedCode -Xep:NullAway:OFF -XepExcludedPaths:.*/(${legacy.tests})</errorprone.tests>
+      </properties>
+    </profile>
+    <profile>
+      <id>bench</id>
+      <modules>
+        <module>fanout-testkit/benchmarks</module>
+      </modules>
+    </profile>
+    <!--
+      Compiler warnings, Error Prone, NullAway, formatting, dependency convergence, API compatibility and Javadoc.
+      Run it with clean: the compiler does not analyze classes that an earlier build has compiled.
+    -->
+    <profile>
+      <id>checks</id>
+      <properties>
+        <checks.phase>verify</checks.phase>
+        <docs.phase>package</docs.phase>
+        <!--
+          processing: warns that JUnit's and JSpecify's annotations have no processor, which is intended.
+          classfile: warns about annotations in other jars whose classes are not on the class path.
+        -->
+        <javac.lint>-Xlint:all,-processing,-classfile</javac.lint>
       </properties>
       <build>
         <plugins>
@@ -584,11 +578,76 @@
             </executions>
           </plugin>
         </plugins>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <showWarnings>true</showWarnings>
+                <showDeprecation>true</showDeprecation>
+                <compilerArgs>
+                  <arg>${javac.lint}</arg>
+                  <arg>-Werror</arg>
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.fanout</arg>
+                </compilerArgs>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_core</artifactId>
+                    <version>${errorprone.version}</version>
+                  </path>
+                  <path>
+                    <groupId>com.uber.nullaway</groupId>
+                    <artifactId>nullaway</artifactId>
+                    <version>${nullaway.version}</version>
+                  </path>
+                </annotationProcessorPaths>
+              </configuration>
+              <executions>
+                <!-- All of Error Prone, without NullAway, on the tests that .mvn/legacy-tests.properties does not list. -->
+                <execution>
+                  <id>default-testCompile</id>
+                  <configuration>
+                    <compilerArgs combine.self="override">
+                      <arg>${javac.lint}</arg>
+                      <arg>-Werror</arg>
+                      <arg>-XDcompilePolicy=simple</arg>
+                      <arg>--should-stop=ifError=FLOW</arg>
+                      <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode -XepDisableWarningsInGeneratedCode -Xep:NullAway:OFF -XepExcludedPaths:.*/(${legacy.tests})</arg>
+                    </compilerArgs>
+                  </configuration>
+                </execution>
+                <!--
+                  The listed tests get only the checks that find a test that cannot fail. Error Prone takes one set of
+                  checks per compilation, so this is a second one. Its exclusion is the inverse of the first.
+                -->
+                <execution>
+                  <id>legacy-tests</id>
+                  <goals>
+                    <goal>testCompile</goal>
+                  </goals>
+                  <configuration>
+                    <skip>${legacy-tests.skip}</skip>
+                    <outputDirectory>${project.build.directory}/legacy-test-classes</outputDirectory>
+                    <compilerArgs combine.self="override">
+                      <arg>-Werror</arg>
+                      <arg>-XDcompilePolicy=simple</arg>
+                      <arg>--should-stop=ifError=FLOW</arg>
+                      <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode -XepDisableAllChecks -Xep:CheckReturnValue -Xep:MissingFail -Xep:TryFailThrowable -Xep:DeadException -Xep:UnusedMethod -XepExcludedPaths:(?!.*/(${legacy.tests})).*</arg>
+                    </compilerArgs>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
       </build>
     </profile>
     <!--
-      Fails the build on a binary- or source-incompatible change outside the internal packages. Active in every module
-      that has a baseline, which .ci/write-api-baseline writes. The report is in the module's target/japicmp.
+      Fails the build on a binary- or source-incompatible change outside the internal packages. Runs with the profile
+      checks, in every module that has a baseline from .ci/write-api-baseline. The report is in the module's target/japicmp.
     -->
     <profile>
       <id>api-compatibility</id>
@@ -606,7 +665,7 @@
             <executions>
               <execution>
                 <id>api-compatibility</id>
-                <phase>verify</phase>
+                <phase>${checks.phase}</phase>
                 <goals>
                   <goal>cmp</goal>
                 </goals>
@@ -684,10 +743,8 @@
       <id>run</id>
       <properties>
         <enforcer.skip>true</enforcer.skip>
-        <!-- This profile leaves most of the testkit uncompiled. -->
-        <japicmp.skip>true</japicmp.skip>
       </properties>
-      <!-- without the bug checkers, which take most of a compilation; in a folder of its own, so that no other build skips them -->
+      <!-- Leaves most of the testkit uncompiled, so it has its own output directory. -->
       <build>
         <directory>${project.basedir}/target/run</directory>
         <plugins>
@@ -695,7 +752,6 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <proc>none</proc>
-              <compilerArgs combine.self="override"/>
               <annotationProcessorPaths combine.self="override"/>
               <!-- most of the testkit, and only tests need it -->
               <excludes>

@@ -13,9 +13,10 @@
 
   <artifactId>fanout-core</artifactId>
   <name>fanout-core</name>
-  <description>The API and the engine: what a user names, and what decides.</description>
+  <description>The API and the delivery engine of fanout, a transactional outbox for PostgreSQL.</description>
 
   <properties>
+    <legacy-tests.skip>false</legacy-tests.skip>
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.core</automatic.module.name>

@@ -13,9 +13,10 @@
 
   <artifactId>fanout-postgres</artifactId>
   <name>fanout-postgres</name>
-  <description>The store on PostgreSQL: schema, statements, LISTEN, leases.</description>
+  <description>A transactional outbox for PostgreSQL. Delivers events in order to projections and queues.</description>
 
   <properties>
+    <legacy-tests.skip>false</legacy-tests.skip>
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.postgres</automatic.module.name>

@@ -13,7 +13,7 @@
 
   <artifactId>fanout-testkit</artifactId>
   <name>fanout-testkit</name>
-  <description>For tests: a real PostgreSQL, an in-memory store, faults, and the contracts.</description>
+  <description>Test support for fanout: an embedded PostgreSQL, an in-memory store, fault injection and contract tests.</description>
 
   <properties>
     <maven.install.skip>false</maven.install.skip>

@@ -15,6 +15,10 @@
   <name>fanout-docs-snippets</name>
   <description>Not published: the snippets of README and guides, compiled and executed.</description>
 
+  <properties>
+    <legacy-tests.skip>false</legacy-tests.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.fanout</groupId>

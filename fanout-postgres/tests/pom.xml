@@ -16,6 +16,7 @@
   <description>Not published: the PostgreSQL store against its contract, kills, interleavings and hosts.</description>
 
   <properties>
+    <legacy-tests.skip>false</legacy-tests.skip>
     <!-- these tests mostly wait, for leases and restarts: three JVMs, each with a server of its own, take turns at the processors -->
     <forkCount>3</forkCount>
     <!-- the longest come last in the alphabet -->
@@ -114,7 +115,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- the differential test alone, with forty times the sequences of the default run -->
+    <!-- the differential test alone, with forty times the sequences that CI runs -->
     <profile>
       <id>differential</id>
       <properties>

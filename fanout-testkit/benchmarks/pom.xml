@@ -16,6 +16,9 @@
   <description>Not published: speed beside hand-written floors.</description>
 
   <properties>
+    <legacy-tests.skip>false</legacy-tests.skip>
+    <!-- The default build leaves this module out, so the profile long runs all of its tests. -->
+    <groups/>
     <!-- The simple class names of the other libraries' contenders. The profile peers sets it. -->
     <bench.peers/>
   </properties>

@@ -16,6 +16,7 @@
   <description>Not published: the testkit's own tests, the engine on the store in memory, and the simulations.</description>
 
   <properties>
+    <legacy-tests.skip>false</legacy-tests.skip>
     <!--
       The simulations last, on every file system: they take the processors that are free when the other modules come to their end.
       And in one JVM with the other tests, which have had much of the engine compiled by then.

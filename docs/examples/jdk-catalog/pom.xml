@@ -15,6 +15,10 @@
   <name>fanout-example-jdk-catalog</name>
   <description>Not published: the whole job on the classes of the running JDK.</description>
 
+  <properties>
+    <legacy-tests.skip>false</legacy-tests.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.fanout</groupId>

@@ -19,7 +19,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +32,10 @@ import org.slf4j.LoggerFactory;
 class SimulationTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(SimulationTest.class);
-    private static final long SEEDS = 2_000;
+    private static final long SEEDS = 200;
+
+    /** Enough seeds to require that every kind of fault occurs regularly. */
+    private static final long LONG_SEEDS = 2_000;
 
     /** After so many it says how far it is. */
     private static final long STRETCH = 5_000;
@@ -43,6 +48,18 @@ class SimulationTest {
         Long one = Long.getLong("fanout.seed");
         long first = one != null ? one : Long.getLong("fanout.first", 0);
         long count = one != null ? 1 : Long.getLong("fanout.seeds", SEEDS);
+        runSeeds(first, count);
+    }
+
+    @Test
+    @Tag("long")
+    @DisabledIfSystemProperty(named = "fanout.seed", matches = ".+")
+    @DisabledIfSystemProperty(named = "fanout.seeds", matches = ".+")
+    void every_invariant_holds_for_a_campaign_that_contains_every_fault() {
+        runSeeds(Long.getLong("fanout.first", 0), LONG_SEEDS);
+    }
+
+    private static void runSeeds(long first, long count) {
         AtomicLong done = new AtomicLong();
         LongAdder steps = new LongAdder();
         LongAdder records = new LongAdder();
@@ -68,7 +85,7 @@ class SimulationTest {
                     failures.firstEntry().getValue());
         }
         assertThat(done).hasValue(count);
-        if (count >= SEEDS) {
+        if (count >= LONG_SEEDS) {
             assertThat(faults.values())
                     .as("how often each fault happened: %s", faults)
                     .allMatch(times -> times > count / 10);

@@ -9,7 +9,9 @@ import dev.fanout.testkit.TestDatabase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,8 +22,11 @@ import org.slf4j.LoggerFactory;
 @FanoutTest
 class DifferentialTest {
 
-    /** How many sequences; the profile {@code differential} runs 20,000. */
-    private static final int SEQUENCES = Integer.getInteger("fanout.sequences", 500);
+    /** The number of sequences in the default build. The profile {@code differential} runs 20,000. */
+    private static final int SEQUENCES = Integer.getInteger("fanout.sequences", 50);
+
+    /** The long profile continues up to this total. */
+    private static final int LONG_SEQUENCES = 500;
 
     /** The first seed, or the only one where one sequence is asked for. */
     private static final long SEED = Long.getLong("fanout.seed", 1);
@@ -37,17 +42,28 @@ class DifferentialTest {
     @Test
     void every_sequence_of_operations_is_answered_alike_in_memory_and_on_postgres(TestDatabase database)
             throws Exception {
+        compare(database, SEED, SEQUENCES);
+    }
+
+    @Test
+    @Tag("long")
+    @DisabledIfSystemProperty(named = "fanout.sequences", matches = ".+")
+    void both_stores_give_the_same_results_for_further_sequences(TestDatabase database) throws Exception {
+        compare(database, SEED + SEQUENCES, LONG_SEQUENCES - SEQUENCES);
+    }
+
+    private static void compare(TestDatabase database, long first, int count) throws Exception {
         List<String> reports = new ArrayList<>();
         try (Comparison comparison = new Comparison(database)) {
-            for (long seed = SEED; seed < SEED + SEQUENCES && reports.size() < ENOUGH; seed++) {
+            for (long seed = first; seed < first + count && reports.size() < ENOUGH; seed++) {
                 List<Operation> operations = Generator.sequence(seed);
                 Optional<Difference> found = comparison.run(operations);
                 if (found.isPresent()) {
                     reports.add(report(seed, found.get(), Shrinking.of(operations, comparison), comparison));
                 }
-                long done = seed - SEED + 1;
+                long done = seed - first + 1;
                 if (done % STRETCH == 0) {
-                    LOG.info("sequences done={} of={} differences={}", done, SEQUENCES, reports.size());
+                    LOG.info("sequences done={} of={} differences={}", done, count, reports.size());
                 }
             }
         }
