@@ -9,6 +9,7 @@ import dev.fanout.internal.rebuild.DrillScheduler;
 import dev.fanout.internal.rebuild.RebuildPlanner;
 import dev.fanout.internal.rebuild.RebuildRequestWorker;
 import dev.fanout.internal.retention.HistoryRetentionWorker;
+import dev.fanout.internal.retention.LateStartMonitor;
 import dev.fanout.internal.retention.RetentionWorker;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WorkerRunner;
@@ -40,6 +41,7 @@ final class Housekeeping<T> {
     private final RestoreDetector restoreDetector;
     private final DeclarationDriftMonitor declarationDriftMonitor;
     private final UnownedChildMonitor unownedChildMonitor;
+    private final LateStartMonitor lateStartMonitor;
     private final WorkerRunner historyRetention;
     private final WorkerRunner rebuildRequests;
     private volatile @Nullable Lease retentionLease;
@@ -52,6 +54,7 @@ final class Housekeeping<T> {
         this.restoreDetector = new RestoreDetector(node.store().attachments(), config.listener(), onRestore);
         this.declarationDriftMonitor = new DeclarationDriftMonitor(childRegistry.names());
         this.unownedChildMonitor = new UnownedChildMonitor(config.settings().leaseLength(), config.listener());
+        this.lateStartMonitor = new LateStartMonitor(node.store(), config.settings());
         this.historyRetention = node.runner(
                 new HistoryRetentionWorker(() -> retentionLease, node.store(), config.settings(), node.leaseGuard()));
         this.rebuildRequests =
@@ -102,9 +105,10 @@ final class Housekeeping<T> {
         }
     }
 
-    /** Starts the drills that are due, and removes rows that belong to no attachment. */
+    /** Starts the drills that are due, reports late starts, and removes rows that belong to no attachment. */
     void sweep() {
         drillScheduler.run();
+        lateStartMonitor.check(node.layout().get(), childRegistry.all());
         if (retentionLease == null) {
             return;
         }

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.retention;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Settings;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import dev.fanout.internal.topology.EventsBeforeAttachment;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Reports the projections that are declared {@code fromBeginning()} but started after their stream's first record,
+ * usually because retention had removed it. Their cursors lose nothing, so no count shows what their stores lack.
+ */
+public final class LateStartMonitor {
+
+    private static final String KIND = "late_start";
+
+    /** Three sweeps, so that the report expires soon after the last node that declares the child has stopped. */
+    private static final int VALID_INTERVALS = 90;
+
+    private final Store<?> store;
+    private final Duration validFor;
+
+    /** An attachment's start never changes, and a rebuild replaces the attachment. */
+    private Map<String, Boolean> lateByEpoch = Map.of();
+
+    private Set<String> reported = Set.of();
+
+    public LateStartMonitor(Store<?> store, Settings settings) {
+        this.store = store;
+        this.validFor = settings.reconcileInterval().multipliedBy(VALID_INTERVALS);
+    }
+
+    /** Renews the reports for the declared children, and resolves those that no longer apply. */
+    public void check(Layout layout, List<? extends ChildSpec<?>> declared) {
+        Map<String, Boolean> known = new HashMap<>();
+        Set<String> late = new HashSet<>();
+        for (ChildSpec<?> child : declared) {
+            Attachment attachment = layout.attachment(child.name()).orElse(null);
+            if (attachment == null || !child.isFromBeginning() || !isProjection(attachment)) {
+                continue;
+            }
+            Boolean cached = lateByEpoch.get(attachment.epoch());
+            boolean isLate = cached != null ? cached : EventsBeforeAttachment.lacksUpTo(store, layout, attachment) > 0;
+            known.put(attachment.epoch(), isLate);
+            if (isLate) {
+                late.add(child.name());
+                store.distances().report(problem(child.name()), validFor);
+            }
+        }
+        lateByEpoch = known;
+        for (String child : reported) {
+            if (!late.contains(child)) {
+                store.distances().resolve(KIND, child);
+            }
+        }
+        reported = late;
+    }
+
+    private static boolean isProjection(Attachment attachment) {
+        return !attachment.kind().equals(ChildSpec.Kind.QUEUE.name())
+                && !attachment.kind().equals(ChildSpec.Kind.STREAM.name());
+    }
+
+    private static Problem problem(String child) {
+        return new Problem(
+                KIND,
+                child,
+                Severity.WARNING,
+                "the child is declared fromBeginning(), but has not received the oldest events: retention had removed"
+                        + " them, or it or a child upstream was attached at the tail",
+                "rebuild the child; if it does not need those events, remove fromBeginning() from its declaration");
+    }
+}
