@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.redis;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static dev.fanout.redis.Script.bytes;
 
 import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HexFormat;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -51,8 +49,13 @@ final class BatchWriter {
             return 1
             """;
 
-    private static final byte[] SOURCE = bytes(SCRIPT);
-    private static final byte[] SHA = sha1(SOURCE);
+    /**
+     * Also writes when the version is already stored. WAIT would otherwise succeed at once for a repeated event, although
+     * no replica has its first write.
+     */
+    private static final String ALWAYS_WRITING =
+            SCRIPT.replace("return 0", "redis.call('HSET', key, 'version', held) return 0");
+
     private static final byte[] NO_EXPIRY = bytes("0");
 
     /** Socket writes have no timeout, so a pipeline must fit the socket buffers in case the server stops reading. */
@@ -69,6 +72,9 @@ final class BatchWriter {
     private final Function<Event, @Nullable String> value;
     private final byte[] tombstoneMillis;
     private final int maxValueBytes;
+    private final StoreMarkers markers;
+    private final @Nullable ReplicaWait replicaWait;
+    private final Script script;
 
     BatchWriter(
             UnifiedJedis jedis,
@@ -76,13 +82,18 @@ final class BatchWriter {
             KeyLayout layout,
             Function<Event, @Nullable String> value,
             Duration tombstoneTtl,
-            int maxValueBytes) {
+            int maxValueBytes,
+            StoreMarkers markers,
+            @Nullable ReplicaWait replicaWait) {
         this.jedis = jedis;
         this.client = client;
         this.layout = layout;
         this.value = value;
         this.tombstoneMillis = bytes(Long.toString(tombstoneTtl.toMillis()));
         this.maxValueBytes = maxValueBytes;
+        this.markers = markers;
+        this.replicaWait = replicaWait;
+        this.script = new Script(replicaWait == null ? SCRIPT : ALWAYS_WRITING);
     }
 
     /** Returns the outcomes up to and including the first unacknowledged one. */
@@ -90,7 +101,7 @@ final class BatchWriter {
         long deadline = System.nanoTime() + CALL_BUDGET_NANOS;
         List<Outcome> outcomes = new ArrayList<>(batch.size());
         while (outcomes.size() < batch.size()) {
-            List<byte[][]> calls = new ArrayList<>();
+            List<Script.Call> calls = new ArrayList<>();
             Outcome refusal = prepare(batch.subList(outcomes.size(), batch.size()), calls);
             Outcome failure = send(calls, outcomes, deadline);
             if (failure == null) {
@@ -108,7 +119,7 @@ final class BatchWriter {
     }
 
     /** Adds the script arguments for one pipeline. Returns the outcome of the next event if it cannot be sent. */
-    private @Nullable Outcome prepare(List<Event> events, List<byte[][]> calls) {
+    private @Nullable Outcome prepare(List<Event> events, List<Script.Call> calls) {
         int size = 0;
         for (int i = 0; i < events.size() && size < PIPELINE_BYTES; i++) {
             Event event = events.get(i);
@@ -123,7 +134,7 @@ final class BatchWriter {
             size += COMMAND_OVERHEAD_BYTES + key.length;
             if (text == null) {
                 // Only a tombstone expires: verify expects a version for every entity that exists.
-                calls.add(new byte[][] {key, version, event.deleted() ? tombstoneMillis : NO_EXPIRY});
+                calls.add(script.call(key, version, event.deleted() ? tombstoneMillis : NO_EXPIRY));
                 continue;
             }
             byte[] content = bytes(text);
@@ -132,35 +143,76 @@ final class BatchWriter {
                         + ": shorten the value or raise the limit, then requeue");
             }
             size += content.length;
-            calls.add(new byte[][] {key, version, NO_EXPIRY, content});
+            calls.add(script.call(key, version, NO_EXPIRY, content));
         }
         return null;
     }
 
     /** Adds an outcome for each acknowledged call. Returns the outcome of the first other call, if any. */
-    private @Nullable Outcome send(List<byte[][]> calls, List<Outcome> outcomes, long deadline) {
-        List<Client.Reply<Object>> replies;
+    private @Nullable Outcome send(List<Script.Call> calls, List<Outcome> outcomes, long deadline) {
         try {
-            replies = client.pipeline(calls, (pipeline, call) -> pipeline.evalsha(SHA, 1, call));
+            return sendAndConfirm(calls, outcomes, deadline);
+        } catch (OutageException unconfirmed) {
+            return Outcome.failed(unconfirmed);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return Outcome.failed(new OutageException("interrupted while waiting for Redis", interrupted));
         }
-        for (int i = 0; i < calls.size(); i++) {
-            if (!replies.get(i).succeeded()) {
-                Outcome outcome = i > 0 && isPast(deadline) ? Outcome.retry(Duration.ZERO) : sendAlone(calls.get(i));
+    }
+
+    private @Nullable Outcome sendAndConfirm(List<Script.Call> calls, List<Outcome> outcomes, long deadline)
+            throws InterruptedException {
+        List<Client.Reply<Object>> replies = pipeline(calls);
+        Outcome failure = null;
+        int written = 0;
+        for (; written < calls.size(); written++) {
+            if (!replies.get(written).succeeded()) {
+                Outcome outcome =
+                        written > 0 && isPast(deadline) ? Outcome.retry(Duration.ZERO) : sendAlone(calls.get(written));
                 if (!outcome.acknowledged()) {
-                    return outcome;
+                    failure = outcome;
+                    break;
                 }
             }
-            outcomes.add(Outcome.applied());
+        }
+        if (written > 0 && firstFailure(replies) != null) {
+            // Only a pipeline without a failed write is counted, and confirmed by replicas.
+            RuntimeException again = firstFailure(pipeline(calls.subList(0, written)));
+            if (again != null && replicaWait != null) {
+                throw new OutageException(describe(again), again);
+            }
+        }
+        outcomes.addAll(Collections.nCopies(written, Outcome.applied()));
+        return failure;
+    }
+
+    /** Sends the writes, counts them in the markers, and waits for replicas if so configured. */
+    private List<Client.Reply<Object>> pipeline(List<Script.Call> writes) throws InterruptedException {
+        List<Script.Call> increments = markers.increments(writes);
+        List<Script.Call> all = new ArrayList<>(writes);
+        all.addAll(increments);
+        List<Client.Reply<Object>> replies = replicaWait == null
+                ? client.pipeline(all, (pipeline, call) -> call.addTo(pipeline))
+                : replicaWait.send(client, all, writes.size());
+        List<Client.Reply<Object>> ofWrites = replies.subList(0, writes.size());
+        if (firstFailure(ofWrites) == null) {
+            markers.recordAll(increments, replies.subList(writes.size(), all.size()));
+        }
+        return ofWrites;
+    }
+
+    private static @Nullable RuntimeException firstFailure(List<Client.Reply<Object>> replies) {
+        for (Client.Reply<Object> reply : replies) {
+            if (!reply.succeeded()) {
+                return reply.failure();
+            }
         }
         return null;
     }
 
-    private Outcome sendAlone(byte[][] call) {
+    private Outcome sendAlone(Script.Call call) {
         try {
-            jedis.eval(SOURCE, 1, call);
+            client.onMaster(() -> call.run(jedis));
             return Outcome.applied();
         } catch (RuntimeException failure) {
             if (Client.isWrongType(failure)) {
@@ -176,7 +228,7 @@ final class BatchWriter {
         String message = String.valueOf(failure.getMessage());
         String remedy = switch (message.split(" ", 2)[0]) {
             case "OOM" -> "free memory or raise maxmemory";
-            case "READONLY" -> "connect the client to the master";
+            case "READONLY" -> "the sink reconnects; if this persists, give the client the master's address";
             case "NOAUTH", "WRONGPASS", "NOPERM" -> "check the client's credentials and permissions";
             case "MOVED", "ASK" -> "use a cluster client";
             default -> "delivery resumes when the server accepts writes";
@@ -186,18 +238,5 @@ final class BatchWriter {
 
     private static boolean isPast(long deadline) {
         return System.nanoTime() - deadline > 0 || Thread.currentThread().isInterrupted();
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(UTF_8);
-    }
-
-    private static byte[] sha1(byte[] source) {
-        try {
-            return bytes(
-                    HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(source)));
-        } catch (NoSuchAlgorithmException required) {
-            throw new IllegalStateException("Redis identifies scripts by SHA-1, which this JVM lacks", required);
-        }
     }
 }

@@ -2,12 +2,15 @@
 package dev.fanout.redis;
 
 import dev.fanout.FanoutException;
+import java.lang.reflect.Field;
+import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,6 +18,10 @@ import redis.clients.jedis.AbstractPipeline;
 import redis.clients.jedis.Response;
 import redis.clients.jedis.ScanIteration;
 import redis.clients.jedis.UnifiedJedis;
+import redis.clients.jedis.exceptions.JedisDataException;
+import redis.clients.jedis.providers.ClusterConnectionProvider;
+import redis.clients.jedis.providers.PooledConnectionProvider;
+import redis.clients.jedis.util.JedisClusterCRC16;
 
 /** Runs pipelines and scans in the same way on a single server and on a cluster, with Jedis 6 to 8. */
 final class Client {
@@ -22,7 +29,11 @@ final class Client {
     private static final Logger LOG = LoggerFactory.getLogger(Client.class);
     private static final int SCAN_COUNT = 1_000;
 
+    /** The errors of a server that may no longer be the master. */
+    private static final List<String> NOT_MASTER = List.of("READONLY", "MASTERDOWN", "NOREPLICAS");
+
     private final UnifiedJedis jedis;
+    private final @Nullable Object provider;
 
     // Called by reflection, because its return type differs between Jedis 6 and 7.
     private final Method pipelined;
@@ -40,6 +51,41 @@ final class Client {
         }
         this.pipelined = method;
         this.refreshTopology = find(jedis.getClass(), "refreshClusterTopology");
+        this.provider = provider(jedis);
+    }
+
+    boolean isCluster() {
+        return provider instanceof ClusterConnectionProvider;
+    }
+
+    /** Returns a value that is equal for the keys that a pipeline sends to the same master. */
+    Object master(byte[] key) {
+        return provider instanceof ClusterConnectionProvider cluster
+                ? String.valueOf(cluster.getNode(JedisClusterCRC16.getSlot(key)))
+                : "";
+    }
+
+    /** Runs a write, and reconnects if it fails because the server is not the master. */
+    <R> R onMaster(Supplier<R> write) {
+        try {
+            return write.get();
+        } catch (JedisDataException failure) {
+            String message = String.valueOf(failure.getMessage());
+            if (NOT_MASTER.stream().anyMatch(message::contains)) {
+                reconnect();
+            }
+            throw failure;
+        }
+    }
+
+    /**
+     * Closes the idle connections to a single address. They stay with the old master when a failover moves the address,
+     * and Jedis keeps them because they work. Sentinel and cluster clients find the new master themselves.
+     */
+    void reconnect() {
+        if (provider instanceof PooledConnectionProvider pooled) {
+            pooled.getPool().clear();
+        }
     }
 
     /**
@@ -48,12 +94,13 @@ final class Client {
      * <p>The caller must repeat each failed command outside the pipeline. Only then does Jedis follow MOVED and ASK,
      * refresh its slot map after a failover, and report the exact error.
      */
-    <I, R> List<Reply<R>> pipeline(List<I> items, BiFunction<AbstractPipeline, I, Response<R>> command)
+    <I, R> List<Reply<R>> pipeline(List<I> items, BiFunction<AbstractPipeline, I, Response<? extends R>> command)
             throws InterruptedException {
         if (items.isEmpty()) {
             return List.of();
         }
-        List<Response<R>> responses = new ArrayList<>(items.size());
+        List<Response<? extends R>> responses = new ArrayList<>(items.size());
+        RuntimeException broken = null;
         pipelines.acquire();
         try (AbstractPipeline pipeline = (AbstractPipeline) invoke(pipelined)) {
             for (I item : items) {
@@ -62,12 +109,13 @@ final class Client {
         } catch (RuntimeException failure) {
             LOG.debug("A pipeline failed; its commands are repeated one by one", failure);
             responses.clear();
+            broken = failure;
         } finally {
             pipelines.release();
         }
         List<Reply<R>> replies = new ArrayList<>(items.size());
         for (int i = 0; i < items.size(); i++) {
-            replies.add(i < responses.size() ? Reply.of(responses.get(i)) : new Reply<>(false, null));
+            replies.add(i < responses.size() ? Reply.of(responses.get(i)) : new Reply<>(null, broken));
         }
         return replies;
     }
@@ -104,6 +152,17 @@ final class Client {
         }
     }
 
+    /** Reads a protected field, because only some client classes expose their pool or their slot map. */
+    private static @Nullable Object provider(UnifiedJedis jedis) {
+        try {
+            Field field = UnifiedJedis.class.getDeclaredField("provider");
+            field.setAccessible(true);
+            return field.get(jedis);
+        } catch (ReflectiveOperationException | InaccessibleObjectException failure) {
+            throw new FanoutException("cannot read UnifiedJedis.provider: use Jedis 6 to 8", failure);
+        }
+    }
+
     private static @Nullable Method find(Class<?> type, String name) {
         try {
             return type.getMethod(name);
@@ -113,14 +172,18 @@ final class Client {
     }
 
     /** The result of a pipelined command. A command that did not succeed may still have run. */
-    record Reply<R>(boolean succeeded, @Nullable R value) {
+    record Reply<R>(@Nullable R value, @Nullable RuntimeException failure) {
 
-        static <R> Reply<R> of(Response<R> response) {
+        static <R> Reply<R> of(Response<? extends R> response) {
             try {
-                return new Reply<>(true, response.get());
+                return new Reply<>(response.get(), null);
             } catch (RuntimeException errorOrNoReply) {
-                return new Reply<>(false, null);
+                return new Reply<>(null, errorOrNoReply);
             }
+        }
+
+        boolean succeeded() {
+            return failure == null;
         }
     }
 

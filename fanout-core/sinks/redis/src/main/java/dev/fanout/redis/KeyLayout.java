@@ -22,6 +22,11 @@ final class KeyLayout {
         return prefix + encode(entity.tenant()) + ":" + encode(entity.type()) + ":" + encode(entity.id());
     }
 
+    /** Returns the key of a marker. Its hash tag selects the slot, and keeps it apart from every sink's entities. */
+    String marker(int number) {
+        return prefix + "marker{" + number + "}";
+    }
+
     /** Returns the entity of a key, or null if this layout cannot produce the key. */
     @Nullable
     EntityRef entity(String key) {

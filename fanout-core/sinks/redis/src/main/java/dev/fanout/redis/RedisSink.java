@@ -28,9 +28,10 @@ import redis.clients.jedis.exceptions.JedisDataException;
  * field {@code value} holds the value. A script writes both only if the version is higher than the stored one. A
  * tombstone removes the value, and the key then expires.
  *
- * <p>An event is acknowledged when the master has executed its write. Whether the write survives a crash depends on the
- * server's persistence settings. The sink is its own {@link Inventory}, so {@link dev.fanout.Children#verify} can find
- * lost writes.
+ * <p>An event is acknowledged when the master has executed its write, or when {@linkplain Builder#waitForReplicas
+ * replicas} have it too. Whether the write survives a crash depends on the server's persistence settings. If a server is
+ * emptied or returns to an earlier state, the {@link #storeId()} changes and the child needs a rebuild. The sink is its
+ * own {@link Inventory}, so {@link dev.fanout.Children#verify} can find single lost keys.
  *
  * <p>An oversized value, or a key that is not a hash, parks its entity. Every other error from the server or the client
  * is an outage and parks nothing.
@@ -48,13 +49,22 @@ public final class RedisSink implements Projection, Inventory {
     private final KeyLayout layout;
     private final BatchWriter writer;
     private final KeyLister lister;
+    private final StoreMarkers markers;
 
     private RedisSink(Builder builder) {
         this.jedis = builder.jedis;
         this.client = new Client(jedis);
         this.layout = new KeyLayout(builder.name);
-        this.writer =
-                new BatchWriter(jedis, client, layout, builder.value, builder.tombstoneTtl, builder.maxValueBytes);
+        this.markers = new StoreMarkers(jedis, client, layout);
+        this.writer = new BatchWriter(
+                jedis,
+                client,
+                layout,
+                builder.value,
+                builder.tombstoneTtl,
+                builder.maxValueBytes,
+                markers,
+                builder.replicaWait);
         this.lister = new KeyLister(client, layout, LIST_WINDOW);
     }
 
@@ -110,16 +120,36 @@ public final class RedisSink implements Projection, Inventory {
      */
     @Override
     public void reset() throws InterruptedException {
-        client.scanHashes(layout.pattern(), page -> {
-            List<String> keys =
-                    page.stream().filter(key -> layout.entity(key) != null).toList();
-            List<Client.Reply<Long>> replies = client.pipeline(keys, (pipeline, key) -> pipeline.unlink(key));
-            for (int i = 0; i < keys.size(); i++) {
-                if (!replies.get(i).succeeded()) {
-                    jedis.unlink(keys.get(i));
-                }
+        // First, because this write fails on a former master, whose keys may be out of date.
+        unlink(markers.keys());
+        client.scanHashes(
+                layout.pattern(),
+                page -> unlink(
+                        page.stream().filter(key -> layout.entity(key) != null).toList()));
+    }
+
+    private void unlink(List<String> keys) throws InterruptedException {
+        List<Client.Reply<Long>> replies = client.pipeline(keys, (pipeline, key) -> pipeline.unlink(key));
+        for (int i = 0; i < keys.size(); i++) {
+            if (!replies.get(i).succeeded()) {
+                unlink(keys.get(i));
             }
-        });
+        }
+    }
+
+    private void unlink(String key) {
+        client.onMaster(() -> jedis.unlink(key));
+    }
+
+    /**
+     * Returns an id that changes when a server is emptied, or loses writes that this sink has acknowledged. It is kept in
+     * hashes named {@code name:marker{N}}, which this method creates: one on a single server, and 256 in a cluster.
+     *
+     * @throws InterruptedException if the thread is interrupted
+     */
+    @Override
+    public Optional<String> storeId() throws InterruptedException {
+        return Optional.of(markers.storeId());
     }
 
     @Override
@@ -157,7 +187,7 @@ public final class RedisSink implements Projection, Inventory {
 
     @Override
     public void remove(EntityRef entity) {
-        jedis.unlink(key(entity));
+        unlink(key(entity));
     }
 
     private @Nullable String readVersion(EntityRef entity) {
@@ -191,6 +221,7 @@ public final class RedisSink implements Projection, Inventory {
                 event -> event.payload().json();
         private Duration tombstoneTtl = Duration.ofDays(1);
         private int maxValueBytes = 16 << 20;
+        private @Nullable ReplicaWait replicaWait;
 
         private Builder(UnifiedJedis jedis, String name) {
             this.jedis = Objects.requireNonNull(jedis, "client");
@@ -248,6 +279,30 @@ public final class RedisSink implements Projection, Inventory {
                         "maxValueBytes is " + bytes + ": use 1 to " + SERVER_MAX_VALUE_BYTES);
             }
             this.maxValueBytes = bytes;
+            return this;
+        }
+
+        /**
+         * Acknowledges a write only when replicas have received it, as {@code WAIT} reports. By default the sink does not
+         * wait, and a failover can lose acknowledged writes. Too few confirmations are an outage: delivery is retried.
+         *
+         * @param replicas the number of replicas of each master that must confirm, 1 or more. A write survives every
+         *     failover only if this includes all replicas that can be promoted
+         * @param timeout how long one attempt waits, from 1 millisecond to 5 seconds. Keep it below the client's socket
+         *     timeout, which is 2 seconds by default
+         * @return this builder
+         * @throws IllegalArgumentException if a value is out of range
+         */
+        public Builder waitForReplicas(int replicas, Duration timeout) {
+            if (replicas < 1) {
+                throw new IllegalArgumentException("waitForReplicas got " + replicas + " replicas: use 1 or more");
+            }
+            if (Objects.requireNonNull(timeout, "timeout").compareTo(Duration.ofMillis(1)) < 0
+                    || timeout.compareTo(Duration.ofSeconds(5)) > 0) {
+                throw new IllegalArgumentException(
+                        "the timeout of waitForReplicas is " + timeout + ": use 1 millisecond to 5 seconds");
+            }
+            this.replicaWait = new ReplicaWait(replicas, timeout);
             return this;
         }
 

@@ -41,6 +41,19 @@ final class Assets {
         }
     }
 
+    /** Runs every command that a sink uses, except WAIT. */
+    static void useEveryCommand(RedisSink sink) throws InterruptedException {
+        assertThat(sink.storeId()).isPresent();
+        applyAll(sink, events(50, 1));
+        applyAll(sink, List.of(Events.tombstone(asset(0), 2)));
+        applyAll(sink, events(50, 3));
+        assertStored(sink, 50, 3);
+        sink.remove(asset(0));
+        assertThat(sink.held(sink.list(null, 100))).hasSize(49);
+        sink.reset();
+        assertThat(sink.list(null, 100)).isEmpty();
+    }
+
     static void assertOutage(List<Outcome> outcomes, String text) {
         assertThat(outcomes.get(outcomes.size() - 1))
                 .isInstanceOfSatisfying(

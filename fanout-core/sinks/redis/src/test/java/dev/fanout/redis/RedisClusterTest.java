@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -114,6 +115,53 @@ class RedisClusterTest {
         applyAll(sink, events(50, 2));
         assertStored(sink, 50, 2);
         assertThat(source.info("errorstats")).contains("errorstat_ASK", "errorstat_MOVED");
+    }
+
+    @Test
+    void emptying_any_one_master_changes_the_store_id() throws Exception {
+        for (Jedis master : masters) {
+            Optional<String> id = sink.storeId();
+            applyAll(sink, events(50, 1));
+            assertThat(RedisSink.builder(client, "{assets}").build().storeId()).isEqualTo(id);
+            master.flushAll();
+            assertThat(sink.storeId()).isNotEqualTo(id);
+        }
+        sink.reset();
+        assertThat(masters).allMatch(master -> master.dbSize() == 0);
+    }
+
+    @Test
+    void a_write_waits_once_on_each_master() {
+        RedisSink waiting = RedisSink.builder(client, "assets")
+                .waitForReplicas(1, Duration.ofMillis(1))
+                .build();
+        assertOutage(waiting.apply(events(50, 1)), "0 of 1 replicas");
+        masters.forEach(Jedis::configResetStat);
+        assertOutage(waiting.apply(events(50, 1)), "0 of 1 replicas");
+        assertThat(masters).allMatch(master -> master.info("commandstats").contains("cmdstat_wait:calls=1,"));
+    }
+
+    @Test
+    void the_manuals_account_is_enough_also_while_a_marker_moves() throws Exception {
+        try (UnifiedJedis restricted = Clients.withManualsAccount(SERVERS)) {
+            RedisSink assets = RedisSink.builder(restricted, "assets").build();
+            Assets.useEveryCommand(assets);
+
+            Optional<String> id = assets.storeId();
+            String marker = "assets:marker{0}";
+            int slot = JedisClusterCRC16.getSlot(marker);
+            int next = (slot * 3 / SLOTS + 1) % 3;
+            Jedis source = masters.get(slot * 3 / SLOTS);
+            Jedis target = masters.get(next);
+            target.clusterSetSlotImporting(slot, source.clusterMyId());
+            source.clusterSetSlotMigrating(slot, target.clusterMyId());
+            assertThat(source.migrate(RedisServer.HOST, SERVERS.get(next).port(), marker, 0, 30_000))
+                    .isEqualTo("OK");
+            assertThat(assets.storeId()).isEqualTo(id);
+            target.clusterSetSlotNode(slot, target.clusterMyId());
+            source.clusterSetSlotNode(slot, target.clusterMyId());
+            assertThat(assets.storeId()).isEqualTo(id);
+        }
     }
 
     @Test

@@ -201,6 +201,24 @@ class RedisEngineTest {
     }
 
     @Test
+    void a_flushed_server_shows_in_the_status_until_a_rebuild() throws Exception {
+        RedisSink sink = RedisSink.builder(client, "assets").build();
+        try (Fanout<Connection> fanout = engine(sink)) {
+            append(fanout, 20, 1);
+            Drained.await(fanout, TIMEOUT);
+            client.flushAll();
+            await().atMost(TIMEOUT).until(() -> fanout.children().list().get(0).needsRebuild());
+            assertThat(fanout.status().isHealthy()).isFalse();
+
+            fanout.rebuilds().start(CHILD);
+            fanout.rebuilds().await(CHILD, TIMEOUT, progress -> {});
+            assertStored(sink, 20, 1);
+            assertThat(fanout.children().list().get(0).needsRebuild()).isFalse();
+            assertThat(fanout.status().problems()).isEmpty();
+        }
+    }
+
+    @Test
     void the_manuals_examples_run() throws Exception {
         DataSource dataSource = pool;
         UnifiedJedis redis = client;

@@ -19,6 +19,10 @@ class RedisSinkBuilderTest {
             assertThatThrownBy(() -> builder.tombstoneTtl(Duration.ofSeconds(Long.MAX_VALUE)))
                     .hasMessageContaining("tombstoneTtl");
             assertThatThrownBy(() -> builder.maxValueBytes(0)).hasMessageContaining("maxValueBytes");
+            assertThatThrownBy(() -> builder.waitForReplicas(0, Duration.ofSeconds(1)))
+                    .hasMessageContaining("1 or more");
+            assertThatThrownBy(() -> builder.waitForReplicas(1, Duration.ofNanos(1)))
+                    .hasMessageContaining("timeout");
         }
     }
 }

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -201,6 +202,34 @@ class RedisSinkTest extends ProjectionContract {
     void missing_replicas_are_an_outage() {
         admin.configSet("min-replicas-to-write", "1");
         assertOutage(sink.apply(events(3, 1)), "NOREPLICAS");
+    }
+
+    @Test
+    void the_manuals_account_is_enough() throws Exception {
+        try (UnifiedJedis restricted = Clients.withManualsAccount(List.of(server))) {
+            Assets.useEveryCommand(RedisSink.builder(restricted, "assets").build());
+            RedisSink waiting = RedisSink.builder(restricted, "assets")
+                    .waitForReplicas(1, Duration.ofMillis(1))
+                    .build();
+            assertOutage(waiting.apply(events(1, 1)), "0 of 1 replicas");
+        }
+    }
+
+    @Test
+    void the_store_id_changes_with_a_flush_and_not_with_existing_data_or_another_process() throws Exception {
+        applyAll(sink, events(3, 1));
+        assertThat(admin.dbSize()).as("no marker without an engine").isEqualTo(3);
+        Optional<String> id = sink.storeId();
+        RedisSink other = RedisSink.builder(client, "assets").build();
+        assertThat(other.storeId()).isEqualTo(id);
+        applyAll(sink, events(3, 2));
+        applyAll(other, events(3, 3));
+        assertThat(sink.storeId()).isEqualTo(id);
+        assertThat(sink.list(null, 10)).hasSize(3);
+
+        admin.flushAll();
+        applyAll(sink, events(3, 4));
+        assertThat(other.storeId()).isNotEqualTo(id).isEqualTo(sink.storeId());
     }
 
     @Test
