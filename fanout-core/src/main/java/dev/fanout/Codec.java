@@ -54,7 +54,8 @@ public interface Codec {
      *
      * @param value the object; may be null, which is the JSON value {@code null}
      * @return one JSON document
-     * @throws CodecException if the object cannot be written
+     * @throws CodecException if the object cannot be written. The Jackson codecs also refuse an object whose fields they
+     *     would leave out, such as those with only an accessor {@code id()}
      */
     String encode(@Nullable Object value);
 
@@ -87,6 +88,16 @@ public interface Codec {
                         + ": override Codec.decodeGeneric, or wrap the value in a class",
                 null);
     }
+
+    /**
+     * Checks that payloads can be decoded to a type, so that an application can fail at its start instead of at the first
+     * delivery. The Jackson codecs reject a class, also a nested one, that they cannot create or of which they can set no
+     * field. The default implementation accepts every type.
+     *
+     * @param type the type that a handler decodes payloads to
+     * @throws CodecException if the type cannot be decoded; the message names the class and the remedy
+     */
+    default void checkDecodable(Type type) {}
 
     /**
      * Checks that text is one JSON document that the database can store: no {@code \u0000}, no unpaired surrogate,

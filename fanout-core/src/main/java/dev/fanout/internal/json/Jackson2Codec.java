@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Optional;
+import java.util.Map;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -29,6 +32,8 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
 
     /** Validates strictly, because a lenient application mapper accepts text that PostgreSQL rejects. */
     private final JsonFactory strict;
+
+    private final Map<Type, Optional<String>> lostOnRead = new ConcurrentHashMap<>();
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson2Codec() {
@@ -82,7 +87,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     /** Creates a codec from a copy of the application's mapper. */
     public Jackson2Codec(ObjectMapper mapper) {
         Codecs.requireJson(mapper, mapper.getFactory().getFormatName());
-        this.mapper = new MapperCopy(mapper).registerModule(new Jackson2ForeignTreeModule());
+        this.mapper = new MapperCopy(mapper).registerModule(new Jackson2ForeignTreeModule()).registerModule(new Jackson2LostFieldsModule());
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.getFactory().streamReadConstraints()))
                 .build();
@@ -129,6 +134,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
 
     @Override
     public <P> @Nullable P decode(String json, Class<P> type) {
+        refuseLostFields(json, type);
         try {
             return mapper.readValue(json, type);
         } catch (JsonProcessingException failure) {
@@ -138,10 +144,26 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
 
     @Override
     public @Nullable Object decodeGeneric(String json, Type type) {
+        refuseLostFields(json, type);
         try {
             return mapper.readValue(json, mapper.constructType(type));
         } catch (JsonProcessingException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getTypeName(), failure);
+        }
+    }
+
+    private void refuseLostFields(String json, Type type) {
+        Optional<String> problem = lostOnRead.computeIfAbsent(type, unused -> new Jackson2DecodeCheck(mapper).lostFields(type));
+        if (problem.isPresent() && PayloadClasses.hasContent(json)) {
+            throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
+        }
+    }
+
+    @Override
+    public void checkDecodable(Type type) {
+        Optional<String> problem = new Jackson2DecodeCheck(mapper).problem(type);
+        if (problem.isPresent()) {
+            throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
         }
     }
 

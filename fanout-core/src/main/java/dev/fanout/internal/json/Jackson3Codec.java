@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Optional;
+import java.util.Map;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import java.lang.reflect.Type;
@@ -23,6 +26,8 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     /** Validates strictly, because a lenient application mapper accepts text that PostgreSQL rejects. */
     private final JsonFactory strict;
 
+    private final Map<Type, Optional<String>> lostOnRead = new ConcurrentHashMap<>();
+
     /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson3Codec() {
         this(JsonMapper.builder()
@@ -39,7 +44,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     public Jackson3Codec(ObjectMapper mapper) {
         Codecs.requireJson(mapper, mapper.tokenStreamFactory().getFormatName());
         this.mapper =
-                mapper.rebuild().addModule(new Jackson3ForeignTreeModule()).build();
+                mapper.rebuild().addModule(new Jackson3ForeignTreeModule()).addModule(new Jackson3LostFieldsModule()).build();
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.tokenStreamFactory().streamReadConstraints()))
                 .build();
@@ -86,6 +91,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     @Override
     public <P> @Nullable P decode(String json, Class<P> type) {
+        refuseLostFields(json, type);
         try {
             return mapper.readValue(json, type);
         } catch (JacksonException failure) {
@@ -95,10 +101,26 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     @Override
     public @Nullable Object decodeGeneric(String json, Type type) {
+        refuseLostFields(json, type);
         try {
             return mapper.readValue(json, mapper.constructType(type));
         } catch (JacksonException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getTypeName(), failure);
+        }
+    }
+
+    private void refuseLostFields(String json, Type type) {
+        Optional<String> problem = lostOnRead.computeIfAbsent(type, unused -> new Jackson3DecodeCheck(mapper).lostFields(type));
+        if (problem.isPresent() && PayloadClasses.hasContent(json)) {
+            throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
+        }
+    }
+
+    @Override
+    public void checkDecodable(Type type) {
+        Optional<String> problem = new Jackson3DecodeCheck(mapper).problem(type);
+        if (problem.isPresent()) {
+            throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
         }
     }
 

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.json;
+
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.DatabindException;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.deser.AbstractDeserializer;
+import tools.jackson.databind.deser.bean.BeanDeserializerBase;
+import tools.jackson.databind.deser.SettableBeanProperty;
+import tools.jackson.databind.deser.ValueInstantiator;
+import tools.jackson.databind.deser.impl.UnsupportedTypeDeserializer;
+import tools.jackson.databind.deser.std.ContainerDeserializerBase;
+import tools.jackson.databind.ser.bean.BeanSerializerBase;
+import java.lang.reflect.Type;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Inspects the deserializers of Jackson 3 for a type and its properties. Creates no instance of the type. */
+final class Jackson3DecodeCheck {
+
+    private final ObjectMapper mapper;
+    private final DeserializationContext context;
+    private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    Jackson3DecodeCheck(ObjectMapper mapper) {
+        this.mapper = mapper;
+        this.context = mapper._deserializationContext();
+    }
+
+    /** Explains why the type, or the type of one of its properties, cannot be decoded. */
+    Optional<String> problem(Type type) {
+        try {
+            // A problem handler may create what Jackson cannot.
+            return context.getConfig().getProblemHandlers() != null
+                    ? Optional.empty()
+                    : Optional.ofNullable(inspect(root(type)));
+        } catch (DatabindException invalid) {
+            return Optional.of(JacksonExceptionRedactor.describe(invalid));
+        }
+    }
+
+    /** Explains why decoding to the type would succeed and set no field. */
+    Optional<String> lostFields(Type type) {
+        try {
+            return Optional.ofNullable(root(type) instanceof BeanDeserializerBase bean ? lostFields(bean) : null);
+        } catch (DatabindException invalid) {
+            return Optional.empty(); // decoding reports it
+        }
+    }
+
+    private static @Nullable String lostFields(BeanDeserializerBase bean) {
+        ValueInstantiator creators = bean.getValueInstantiator();
+        return bean.properties().hasNext()
+                        || !creators.canCreateUsingDefault()
+                        || creators.canCreateUsingDelegate()
+                        || creators.canCreateFromObjectWith()
+                ? null
+                : PayloadClasses.lostOnRead(bean.handledType());
+    }
+
+    private ValueDeserializer<?> root(Type type) {
+        return context.findRootValueDeserializer(mapper.constructType(type));
+    }
+
+    private @Nullable String inspect(@Nullable ValueDeserializer<?> deserializer) {
+        if (deserializer == null || !visited.add(deserializer)) {
+            return null;
+        }
+        if (deserializer instanceof UnsupportedTypeDeserializer) {
+            return PayloadClasses.noModule(deserializer.handledType());
+        }
+        if (deserializer instanceof AbstractDeserializer abstractType && abstractType.getObjectIdReader(context) == null) {
+            return PayloadClasses.noCreator(deserializer.handledType());
+        }
+        if (deserializer instanceof ContainerDeserializerBase<?> container) {
+            ValueDeserializer<?> element = container.getContentDeserializer();
+            // Only the root deserializer of a class shows whether the class is polymorphic.
+            return element instanceof BeanDeserializerBase || element instanceof AbstractDeserializer
+                    ? inspect(root(container.getContentType()))
+                    : inspect(element);
+        }
+        return deserializer instanceof BeanDeserializerBase bean ? inspectBean(bean) : null;
+    }
+
+    private @Nullable String inspectBean(BeanDeserializerBase bean) {
+        if (!canCreate(bean)) {
+            return PayloadClasses.noCreator(bean.handledType());
+        }
+        String problem = lostFields(bean);
+        for (Iterator<SettableBeanProperty> all = bean.properties(); problem == null && all.hasNext(); ) {
+            SettableBeanProperty property = all.next();
+            if (!property.hasValueTypeDeserializer()
+                    && property.getAnnotation(JsonTypeInfo.class) == null
+                    && !PayloadClasses.isInner(property.getType().getRawClass())) {
+                problem = inspect(property.getValueDeserializer());
+            }
+        }
+        return problem;
+    }
+
+    /** A constructor that takes one string or number does not fit a class that is written as an object. */
+    private boolean canCreate(BeanDeserializerBase bean) {
+        ValueInstantiator creators = bean.getValueInstantiator();
+        if (creators.canCreateUsingDefault()
+                || creators.canCreateFromObjectWith()
+                || creators.canCreateUsingDelegate()
+                || creators.canCreateUsingArrayDelegate()) {
+            return true;
+        }
+        return (creators.canInstantiate() || creators.canCreateFromBigDecimal() || creators.canCreateFromBigInteger())
+                && !(mapper._serializationContext().findValueSerializer(bean.handledType())
+                        instanceof BeanSerializerBase);
+    }
+}

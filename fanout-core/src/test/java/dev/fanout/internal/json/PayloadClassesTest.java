@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import dev.fanout.Codec;
+import dev.fanout.CodecException;
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
+
+class PayloadClassesTest {
+
+    static final List<Codec> codecs = List.of(
+            new Jackson2Codec(),
+            new Jackson2Codec(new ObjectMapper().disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)),
+            new Jackson3Codec());
+
+    static class Fluent {
+        private String id = "1";
+        private String item = "secret";
+
+        public String id() {
+            return id;
+        }
+
+        public String item() {
+            return item;
+        }
+    }
+
+    static class PartlyFluent extends Fluent {
+        public String getId() {
+            return id();
+        }
+    }
+
+    static class Deliberate {
+        @JsonProperty
+        private String id = "1";
+
+        @JsonIgnore
+        String password = "secret";
+
+        transient int cached;
+    }
+
+    static class Money {
+        private final long cents = 150;
+
+        long cents() {
+            return cents;
+        }
+
+        public BigDecimal getAmount() {
+            return BigDecimal.valueOf(cents, 2);
+        }
+    }
+
+    static class Immutable {
+        private final String id;
+
+        Immutable(String id) {
+            this.id = id;
+        }
+
+        Immutable(String id, int number) {
+            this(id + number);
+        }
+
+        public String getId() {
+            return id;
+        }
+    }
+
+    static class Sku {
+        private final String text;
+
+        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+        Sku(String text) {
+            this.text = text;
+        }
+
+        @JsonValue
+        String text() {
+            return text;
+        }
+    }
+
+    interface Untyped {}
+
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+    @JsonSubTypes(@JsonSubTypes.Type(Empty.class))
+    interface Typed {}
+
+    record Empty() implements Typed {}
+
+    record Nothing() {}
+
+    record Holder(@Nullable Fluent value) {}
+
+    record Lines(List<Immutable> lines) {}
+
+    record Tree(UUID id, Sku sku, Typed one, List<Typed> many, Map<String, Tree> children, Object any) {}
+
+    @ParameterizedTest
+    @FieldSource("codecs")
+    void refusesToWriteAnObjectThatLosesFields(Codec codec) {
+        for (Object payload : List.of(new Fluent(), new Holder(new Fluent()), Map.of("a", List.of(new Fluent())))) {
+            assertThatThrownBy(() -> ((BoundedEncoder) codec).encode(payload, 1000))
+                    .isInstanceOf(CodecException.class)
+                    .hasMessageContainingAll("[id, item]", "Fluent", "record")
+                    .hasMessageNotContaining("secret");
+        }
+        assertThatThrownBy(() -> codec.encode(new PartlyFluent())).hasMessageContaining("[item]");
+    }
+
+    @ParameterizedTest
+    @FieldSource("codecs")
+    void writesWhatIsEmptyOrLeftOutOnPurpose(Codec codec) {
+        assertThat(codec.encode(new Nothing())).isEqualTo("{}");
+        assertThat(codec.encode(Map.of())).isEqualTo("{}");
+        assertThat(codec.encode(new Holder(null))).isEqualTo("{\"value\":null}");
+        assertThat(codec.encode(new Deliberate())).isEqualTo("{\"id\":\"1\"}");
+        assertThat(codec.encode(new Money())).isEqualTo("{\"amount\":1.50}");
+        assertThat(codec.encode(new Sku("a"))).isEqualTo("\"a\"");
+    }
+
+    @ParameterizedTest
+    @FieldSource("codecs")
+    void refusesToReadIntoAClassWithoutWritableFields(Codec codec) {
+        assertThatThrownBy(() -> codec.decode("{\"id\":\"2\"}", Fluent.class))
+                .isInstanceOf(CodecException.class)
+                .hasMessageContaining("would set none of the fields [id, item]");
+        assertThat(codec.decode("null", Fluent.class)).isNull();
+    }
+
+    @ParameterizedTest
+    @FieldSource("codecs")
+    void findsTypesThatCannotBeDecoded(Codec codec) {
+        assertThatThrownBy(() -> codec.checkDecodable(Immutable.class)).hasMessageContaining("@JsonCreator");
+        assertThatThrownBy(() -> codec.checkDecodable(Lines.class)).hasMessageContaining("$Immutable");
+        assertThatThrownBy(() -> codec.checkDecodable(Untyped.class)).hasMessageContaining("@JsonTypeInfo");
+        assertThatThrownBy(() -> codec.checkDecodable(Holder.class)).hasMessageContaining("[id, item]");
+        for (Class<?> type : List.of(Tree.class, Empty.class, Typed.class, Deliberate.class, String.class, Map.class)) {
+            assertThatCode(() -> codec.checkDecodable(type)).doesNotThrowAnyException();
+        }
+    }
+}
