@@ -310,6 +310,15 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
+     * Returns the codec that encodes and decodes this engine's payloads.
+     *
+     * @return the configured codec, or the default one
+     */
+    public Codec codec() {
+        return engine.engineConfig().codec();
+    }
+
+    /**
      * Shows a problem in the {@linkplain Status#problems() status} of every process, and so in the command line, the
      * console and the meters. Replaces a problem of the same kind and subject. Commits on a connection of its own, and
      * needs the appender role.

@@ -168,6 +168,18 @@ public final class FanoutBuilder<T> {
     }
 
     /**
+     * Sets the hook that provides the application's context, such as the current tenant, to projections and queue handlers.
+     * It runs outside the interceptors.
+     *
+     * @param context the hook; there is none by default
+     * @return this builder
+     */
+    public FanoutBuilder<T> deliveryContext(DeliveryContext context) {
+        delegate.deliveryContext(Objects.requireNonNull(context, "context"));
+        return this;
+    }
+
+    /**
      * Sets the display name of this node.
      *
      * @param name the name; random by default

@@ -218,8 +218,10 @@ public final class DefaultQueue implements Queue {
         return engine.consumerManager()
                 .consume(
                         current,
-                        itemUpcaster.consumer(DeliveryInterceptorDecorator.consumer(
-                                engine.engineConfig().fanoutInterceptorChain(), current, spec)));
+                        itemUpcaster.consumer(DeliveryInterceptorDecorator.inContext(
+                                engine.engineConfig().deliveryContext(current),
+                                DeliveryInterceptorDecorator.consumer(
+                                        engine.engineConfig().fanoutInterceptorChain(), current, spec))));
     }
 
     @Override

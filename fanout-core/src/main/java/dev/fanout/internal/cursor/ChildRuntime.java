@@ -2,11 +2,14 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.DeliveryContext;
 import dev.fanout.Projection;
 import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.delivery.ChildHealth;
+import dev.fanout.internal.delivery.ContextualProjection;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.ExternalDelivery;
+import dev.fanout.internal.delivery.PerTenantDelivery;
 import dev.fanout.internal.delivery.ProjectionInvoker;
 import dev.fanout.internal.delivery.TransactionalDelivery;
 import dev.fanout.internal.log.CursorStoreAccess;
@@ -35,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param incarnation the database incarnation that delivered events carry
  * @param intercepted holds the projection to call: the declared one, wrapped in any interceptors
  * @param interceptedForHistory like {@code intercepted}, for events that are read from the history
+ * @param deliveryContext sets the application's context around the projection; null if it has none
  */
 public record ChildRuntime<T>(
         ChildSpec<T> spec,
@@ -46,7 +50,8 @@ public record ChildRuntime<T>(
         BatchDelivery.@Nullable Factory queueDeliveryFactory,
         int incarnation,
         ChildSpec<T> intercepted,
-        ChildSpec<T> interceptedForHistory) {
+        ChildSpec<T> interceptedForHistory,
+        @Nullable DeliveryContext deliveryContext) {
 
     /** Creates a runtime without interceptors or upcasters. */
     ChildRuntime(
@@ -67,7 +72,8 @@ public record ChildRuntime<T>(
                 queueDeliveryFactory,
                 incarnation,
                 spec,
-                spec);
+                spec,
+                null);
     }
 
     /**
@@ -84,7 +90,8 @@ public record ChildRuntime<T>(
                 null,
                 incarnation,
                 interceptedForHistory,
-                interceptedForHistory);
+                interceptedForHistory,
+                deliveryContext);
     }
 
     boolean latestOnly() {
@@ -111,14 +118,18 @@ public record ChildRuntime<T>(
         }
         Projection external = intercepted.projection();
         if (external == null) {
-            return new TransactionalDelivery<>(
+            BatchDelivery<T> delivery = new TransactionalDelivery<>(
                     name,
                     Objects.requireNonNull(intercepted.transactional()),
                     projectionInvoker,
                     cursorStoreAccess.cursors(),
                     platform);
+            return deliveryContext == null ? delivery : new PerTenantDelivery<>(delivery, deliveryContext, owned);
         }
-        return new ExternalDelivery<>(external, spec.concurrency(), projectionInvoker, owned, platform);
+        Projection target = deliveryContext == null ? external : new ContextualProjection(external, deliveryContext);
+        BatchDelivery<T> delivery =
+                new ExternalDelivery<>(target, spec.concurrency(), projectionInvoker, owned, platform);
+        return deliveryContext == null ? delivery : new PerTenantDelivery<>(delivery, null, owned);
     }
 
     List<Forward> forwarded(List<LogRecord> records) {

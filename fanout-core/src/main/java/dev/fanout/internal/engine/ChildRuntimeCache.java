@@ -104,7 +104,8 @@ final class ChildRuntimeCache<T> {
                 deliveryFactory,
                 child.incarnation(),
                 DeliveryInterceptorDecorator.child(engineConfig.fanoutInterceptorChain(), generationSpec, false),
-                DeliveryInterceptorDecorator.child(engineConfig.fanoutInterceptorChain(), generationSpec, true));
+                DeliveryInterceptorDecorator.child(engineConfig.fanoutInterceptorChain(), generationSpec, true),
+                engineConfig.deliveryContext(spec.name()));
     }
 
     /** Forwarded events reach the outbox with the checkpoint, so the local relay is woken without a notification. */

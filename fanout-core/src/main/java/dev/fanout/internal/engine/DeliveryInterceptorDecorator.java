@@ -3,15 +3,18 @@ package dev.fanout.internal.engine;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
+import dev.fanout.DeliveryContext;
 import dev.fanout.Event;
 import dev.fanout.FanoutInterceptor.Delivery;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.append.FanoutInterceptorChain;
+import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.topology.LazyGenerationProjection;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps the user code of one child in the interceptors. Without interceptors, every method returns its argument. The
@@ -64,6 +67,21 @@ public final class DeliveryInterceptorDecorator {
         return new ConsumerSpec(
                 item -> fanoutInterceptorChain.deliver(
                         calls.call(List.of(item.event())), () -> target.handle(item), List::of),
+                spec.concurrency(),
+                spec.lease(),
+                spec.tenant(),
+                spec.instance());
+    }
+
+    /** Runs a consumer's handler in the context of each item's tenant. */
+    public static ConsumerSpec inContext(@Nullable DeliveryContext context, ConsumerSpec spec) {
+        if (context == null) {
+            return spec;
+        }
+        ConsumerSpec.Handler target = spec.handler();
+        return new ConsumerSpec(
+                item -> ContextCalls.callAndClose(
+                        context.open(item.event().entity().tenant()), () -> target.handle(item)),
                 spec.concurrency(),
                 spec.lease(),
                 spec.tenant(),

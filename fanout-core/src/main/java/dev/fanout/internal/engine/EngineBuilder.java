@@ -3,6 +3,7 @@ package dev.fanout.internal.engine;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Codec;
+import dev.fanout.DeliveryContext;
 import dev.fanout.Event;
 import dev.fanout.FanoutInterceptor;
 import dev.fanout.FanoutListener;
@@ -49,6 +50,7 @@ public final class EngineBuilder<T> {
     private final List<FanoutListener> addedListeners = new ArrayList<>();
     private final List<FanoutInterceptor> interceptors = new ArrayList<>();
     private final List<Upcaster> upcasters = new ArrayList<>();
+    private @Nullable DeliveryContext deliveryContext;
     private Settings settings = Settings.defaults();
     private LagLimits lagLimits = LagLimits.defaults();
     private @Nullable Codec codec;
@@ -117,6 +119,10 @@ public final class EngineBuilder<T> {
         addedListeners.add(value);
     }
 
+    public void deliveryContext(DeliveryContext value) {
+        deliveryContext = value;
+    }
+
     public void interceptor(FanoutInterceptor value) {
         interceptors.add(value);
     }
@@ -153,7 +159,8 @@ public final class EngineBuilder<T> {
                 ExceptionSafeCompositeListener.of(listener, addedListeners),
                 name,
                 warnings,
-                new FanoutInterceptorChain(interceptors, warnings));
+                new FanoutInterceptorChain(interceptors, warnings),
+                deliveryContext);
         children.values().forEach(engineConfig::childFilter);
         return new Engine<>(store, engineConfig);
     }

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Optional;
-import java.util.Map;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -23,6 +20,9 @@ import java.lang.reflect.Type;
 import java.time.Month;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes with Jackson 2. Safe for use by many threads. */
@@ -87,7 +87,9 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     /** Creates a codec from a copy of the application's mapper. */
     public Jackson2Codec(ObjectMapper mapper) {
         Codecs.requireJson(mapper, mapper.getFactory().getFormatName());
-        this.mapper = new MapperCopy(mapper).registerModule(new Jackson2ForeignTreeModule()).registerModule(new Jackson2LostFieldsModule());
+        this.mapper = new MapperCopy(mapper)
+                .registerModule(new Jackson2ForeignTreeModule())
+                .registerModule(new Jackson2LostFieldsModule());
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.getFactory().streamReadConstraints()))
                 .build();
@@ -153,7 +155,8 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     }
 
     private void refuseLostFields(String json, Type type) {
-        Optional<String> problem = lostOnRead.computeIfAbsent(type, unused -> new Jackson2DecodeCheck(mapper).lostFields(type));
+        Optional<String> problem =
+                lostOnRead.computeIfAbsent(type, unused -> new Jackson2DecodeCheck(mapper).lostFields(type));
         if (problem.isPresent() && PayloadClasses.hasContent(json)) {
             throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
         }

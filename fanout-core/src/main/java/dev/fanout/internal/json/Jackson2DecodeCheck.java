@@ -31,7 +31,8 @@ final class Jackson2DecodeCheck {
 
     Jackson2DecodeCheck(ObjectMapper mapper) {
         this.mapper = mapper;
-        this.context = ((DefaultDeserializationContext) mapper.getDeserializationContext()).createDummyInstance(mapper.getDeserializationConfig());
+        this.context = ((DefaultDeserializationContext) mapper.getDeserializationContext())
+                .createDummyInstance(mapper.getDeserializationConfig());
     }
 
     /** Explains why the type, or the type of one of its properties, cannot be decoded. */

@@ -93,7 +93,8 @@ final class Jackson2LostFieldsModule extends SimpleModule {
 
         @Override
         public void serializeWithType(
-                Object value, JsonGenerator generator, SerializerProvider provider, TypeSerializer types) throws IOException {
+                Object value, JsonGenerator generator, SerializerProvider provider, TypeSerializer types)
+                throws IOException {
             serialize(value, generator, provider);
         }
     }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Optional;
-import java.util.Map;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import java.lang.reflect.Type;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -43,8 +43,10 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     /** Creates a codec from a copy of the application's mapper. */
     public Jackson3Codec(ObjectMapper mapper) {
         Codecs.requireJson(mapper, mapper.tokenStreamFactory().getFormatName());
-        this.mapper =
-                mapper.rebuild().addModule(new Jackson3ForeignTreeModule()).addModule(new Jackson3LostFieldsModule()).build();
+        this.mapper = mapper.rebuild()
+                .addModule(new Jackson3ForeignTreeModule())
+                .addModule(new Jackson3LostFieldsModule())
+                .build();
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.tokenStreamFactory().streamReadConstraints()))
                 .build();
@@ -110,7 +112,8 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     }
 
     private void refuseLostFields(String json, Type type) {
-        Optional<String> problem = lostOnRead.computeIfAbsent(type, unused -> new Jackson3DecodeCheck(mapper).lostFields(type));
+        Optional<String> problem =
+                lostOnRead.computeIfAbsent(type, unused -> new Jackson3DecodeCheck(mapper).lostFields(type));
         if (problem.isPresent() && PayloadClasses.hasContent(json)) {
             throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
         }

@@ -2,17 +2,6 @@
 package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import tools.jackson.databind.DeserializationContext;
-import tools.jackson.databind.ValueDeserializer;
-import tools.jackson.databind.DatabindException;
-import tools.jackson.databind.ObjectMapper;
-import tools.jackson.databind.deser.AbstractDeserializer;
-import tools.jackson.databind.deser.bean.BeanDeserializerBase;
-import tools.jackson.databind.deser.SettableBeanProperty;
-import tools.jackson.databind.deser.ValueInstantiator;
-import tools.jackson.databind.deser.impl.UnsupportedTypeDeserializer;
-import tools.jackson.databind.deser.std.ContainerDeserializerBase;
-import tools.jackson.databind.ser.bean.BeanSerializerBase;
 import java.lang.reflect.Type;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -20,6 +9,17 @@ import java.util.Iterator;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.DatabindException;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.AbstractDeserializer;
+import tools.jackson.databind.deser.SettableBeanProperty;
+import tools.jackson.databind.deser.ValueInstantiator;
+import tools.jackson.databind.deser.bean.BeanDeserializerBase;
+import tools.jackson.databind.deser.impl.UnsupportedTypeDeserializer;
+import tools.jackson.databind.deser.std.ContainerDeserializerBase;
+import tools.jackson.databind.ser.bean.BeanSerializerBase;
 
 /** Inspects the deserializers of Jackson 3 for a type and its properties. Creates no instance of the type. */
 final class Jackson3DecodeCheck {
@@ -75,7 +75,8 @@ final class Jackson3DecodeCheck {
         if (deserializer instanceof UnsupportedTypeDeserializer) {
             return PayloadClasses.noModule(deserializer.handledType());
         }
-        if (deserializer instanceof AbstractDeserializer abstractType && abstractType.getObjectIdReader(context) == null) {
+        if (deserializer instanceof AbstractDeserializer abstractType
+                && abstractType.getObjectIdReader(context) == null) {
             return PayloadClasses.noCreator(deserializer.handledType());
         }
         if (deserializer instanceof ContainerDeserializerBase<?> container) {

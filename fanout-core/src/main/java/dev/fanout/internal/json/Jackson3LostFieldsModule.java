@@ -7,22 +7,22 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Collectors;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.BeanDescription;
-import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.introspect.AnnotatedClass;
 import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.jsontype.TypeSerializer;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.ValueSerializerModifier;
-import tools.jackson.databind.ser.impl.UnknownSerializer;
 import tools.jackson.databind.ser.bean.BeanSerializerBase;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.stream.Collectors;
+import tools.jackson.databind.ser.impl.UnknownSerializer;
 
 /** Makes Jackson 3 refuse to write an object, at any depth, whose fields it would silently leave out. */
 final class Jackson3LostFieldsModule extends SimpleModule {
@@ -45,7 +45,7 @@ final class Jackson3LostFieldsModule extends SimpleModule {
         @Override
         public ValueSerializer<?> modifySerializer(
                 SerializationConfig config, BeanDescription.Supplier supplier, ValueSerializer<?> serializer) {
-BeanDescription bean = supplier.get();
+            BeanDescription bean = supplier.get();
             if (!(serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer)
                     || bean.findAnyGetter() != null
                     || bean.getClassInfo().hasAnnotation(JsonIncludeProperties.class)) {

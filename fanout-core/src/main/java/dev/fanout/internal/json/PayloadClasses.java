@@ -31,7 +31,10 @@ final class PayloadClasses {
                 .filter(field -> accessorNames(field.getName()).noneMatch(configured::contains))
                 .toList();
         // A property under another name may carry a field's content.
-        if (written.stream().filter(name -> accessorNames(name).noneMatch(configured::contains)).count() >= fields.size()) {
+        if (written.stream()
+                        .filter(name -> accessorNames(name).noneMatch(configured::contains))
+                        .count()
+                >= fields.size()) {
             return null;
         }
         List<String> lost = fields.stream()
@@ -103,7 +106,8 @@ final class PayloadClasses {
                 && (isExposed(field)
                         || Arrays.stream(owner.getDeclaredMethods())
                                 .filter(method -> method.getParameterCount() == 0 && isExposed(method))
-                                .anyMatch(method -> accessorNames(field.getName()).anyMatch(method.getName()::equals)));
+                                .anyMatch(
+                                        method -> accessorNames(field.getName()).anyMatch(method.getName()::equals)));
     }
 
     private static boolean isExposed(Member member) {

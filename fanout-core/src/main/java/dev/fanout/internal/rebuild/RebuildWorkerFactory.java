@@ -2,6 +2,7 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.DeliveryContext;
 import dev.fanout.Generations;
 import dev.fanout.Inspectable;
 import dev.fanout.Projection;
@@ -12,6 +13,7 @@ import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cluster.RevokedLeaseTracker;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
+import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Throwables;
@@ -191,6 +193,14 @@ public record RebuildWorkerFactory<T>(
 
         @Override
         public void reset() throws Exception {
+            DeliveryContext context = engineConfig.deliveryContext(child.name());
+            ContextCalls.callAndClose(context == null ? () -> {} : context.openForReset(), () -> {
+                resetServing();
+                return true;
+            });
+        }
+
+        private void resetServing() throws Exception {
             ChildSpec<T> serving = LazyGenerationProjection.of(child, rebuild.generation());
             TransactionalProjection<T> table = serving.transactional();
             Projection external = serving.projection();

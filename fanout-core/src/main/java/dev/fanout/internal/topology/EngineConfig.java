@@ -3,6 +3,7 @@ package dev.fanout.internal.topology;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Codec;
+import dev.fanout.DeliveryContext;
 import dev.fanout.Event;
 import dev.fanout.FanoutListener;
 import dev.fanout.LagLimits;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The validated, complete configuration of an engine.
@@ -43,7 +45,8 @@ public record EngineConfig<T>(
         FanoutListener listener,
         String nodeName,
         WarningThrottle warnings,
-        FanoutInterceptorChain fanoutInterceptorChain) {
+        FanoutInterceptorChain fanoutInterceptorChain,
+        @Nullable DeliveryContext deliveryContext) {
 
     /** Copies the collections. */
     public EngineConfig {
@@ -51,6 +54,11 @@ public record EngineConfig<T>(
         children = List.copyOf(children);
         filters = Map.copyOf(filters);
         instanceFilters = Map.copyOf(instanceFilters);
+    }
+
+    /** Returns the context for the calls of a child, or null if it has none. */
+    public @Nullable DeliveryContext deliveryContext(String child) {
+        return deliveryContext != null && deliveryContext.appliesTo(child) ? deliveryContext : null;
     }
 
     /**

@@ -51,7 +51,7 @@ class PayloadClassesTest {
 
     static class Deliberate {
         @JsonProperty
-        private String id = "1";
+        String id = "1";
 
         @JsonIgnore
         String password = "secret";

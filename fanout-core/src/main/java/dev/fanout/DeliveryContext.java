@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout;
+
+/**
+ * Sets the application's thread-bound context, such as the current tenant or a security context, around the calls of
+ * projections and queue handlers. Register it with {@link FanoutBuilder#deliveryContext}, or as a bean in Spring Boot.
+ *
+ * <p>The engine splits each batch by tenant, so a call never mixes tenants. For a transactional projection it opens the
+ * context before it borrows the connection, and closes it after the commit. Each tenant of a batch then costs one transaction.
+ *
+ * <p>Many threads call an implementation at once. Each context is opened and closed on the thread of its call. Unlike a {@link
+ * FanoutInterceptor}, a context that cannot be opened fails the delivery.
+ */
+public interface DeliveryContext {
+
+    /**
+     * Sets the context for events of one tenant.
+     *
+     * @param tenant the {@linkplain EntityRef#tenant() tenant} of the events
+     * @return restores the previous context; the engine logs an exception from it
+     * @throws Exception to fail the events without calling the handler
+     */
+    AutoCloseable open(String tenant) throws Exception;
+
+    /**
+     * Sets the context in which a rebuild empties a projection. The reset must reach the data of all tenants: with
+     * Hibernate's {@code @TenantId}, select the root tenant, or delete with SQL.
+     *
+     * @return restores the previous context; the engine logs an exception from it
+     * @throws Exception to fail the reset
+     */
+    AutoCloseable openForReset() throws Exception;
+
+    /**
+     * Returns whether a child needs the context. Exclude a child that handles all tenants alike, such as a sink, to keep
+     * its batches large.
+     *
+     * @param child the name of a projection or a queue
+     * @return true by default
+     */
+    default boolean appliesTo(String child) {
+        return true;
+    }
+}
