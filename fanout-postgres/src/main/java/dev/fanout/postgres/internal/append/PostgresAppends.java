@@ -50,6 +50,7 @@ public final class PostgresAppends implements Appends<Connection> {
         Objects.requireNonNull(tx, "tx");
         try {
             refuseUnlessWritable(tx);
+            storeContext.databaseGuard().requireServed(tx);
             boolean singleCall =
                     batch.size() == 1 && (batch.get(0).events().size() == 1 || !AppendBatchCall.isLarge(batch));
             List<Result> results = singleCall ? List.of(single.run(tx, batch.get(0))) : batchCall.run(tx, batch);
@@ -117,7 +118,7 @@ public final class PostgresAppends implements Appends<Connection> {
         if (SqlFailures.missing(e)) {
             return new AppendRefusedException(
                     what + ": schema " + storeContext.schema().value()
-                            + " is missing or does not match this release: open the store first",
+                            + " is missing or does not match this release: start an engine on this database first",
                     e);
         }
         return SqlFailures.of(what, e);

@@ -26,6 +26,7 @@ public final class StoreContext {
     private final Statements statements;
     private final PooledConnectionRunner connectionRunner;
     private final DirectConnections direct;
+    private final DatabaseGuard databaseGuard;
     private volatile @Nullable Declaration declaration;
     private volatile @Nullable ChannelNames channelNames;
     private volatile List<AppendWake> appendWakes = List.of();
@@ -45,6 +46,7 @@ public final class StoreContext {
         this.statements = new Statements(schema);
         this.connectionRunner = new PooledConnectionRunner(pool, statements, this::networkTimeout);
         this.direct = direct;
+        this.databaseGuard = new DatabaseGuard(statements, connectionRunner);
     }
 
     public SchemaName schema() {
@@ -57,6 +59,10 @@ public final class StoreContext {
 
     public PooledConnectionRunner connectionRunner() {
         return connectionRunner;
+    }
+
+    public DatabaseGuard databaseGuard() {
+        return databaseGuard;
     }
 
     public DirectConnections direct() {

@@ -5,6 +5,7 @@ import dev.fanout.FanoutException;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.postgres.MigrationMode;
+import dev.fanout.postgres.internal.jdbc.DatabaseGuard;
 import dev.fanout.postgres.internal.jdbc.MissingPrivilegeErrors;
 import dev.fanout.postgres.internal.jdbc.ServerInfo;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
@@ -71,6 +72,7 @@ public final class StoreOpener {
     private Layout openOnce(Declaration declaration) {
         checkConnectivity();
         ServerInfo serverInfo = ServerInfo.read(storeContext).check();
+        storeContext.databaseGuard().identifyServed();
         migrations.migrateOrValidate(serverInfo);
         if (administrative) {
             return readLayout(serverInfo);
@@ -87,6 +89,7 @@ public final class StoreOpener {
      */
     private void checkConnectivity() {
         try (Connection connection = pool.connect(storeContext.connectionRunner()::borrow, CONNECT_TIMEOUT)) {
+            DatabaseGuard.requirePostgres(connection);
             StandbyGuard.requirePrimary(connection);
         } catch (SQLException e) {
             if (SqlFailures.readOnly(e)) {
