@@ -3,26 +3,27 @@ package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.Fanout;
 import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.append.PublishedEventListener;
 import dev.fanout.spring.boot.internal.append.TransactionTracker;
 import dev.fanout.spring.boot.internal.append.TransactionalEventAppender;
 import java.sql.Connection;
-import javax.sql.DataSource;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Role;
 
 /** Provides the {@link EventAppender} and appends published events through it. */
 @AutoConfiguration(after = FanoutAutoConfiguration.class)
 @ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
 @ConditionalOnBean(Fanout.class)
-@ConditionalOnSingleCandidate(DataSource.class)
+@Conditional(OnSelectedDataSourceCondition.class)
 public final class FanoutAppenderAutoConfiguration {
 
     FanoutAppenderAutoConfiguration() {}
@@ -35,15 +36,15 @@ public final class FanoutAppenderAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    EventAppender fanoutEventAppender(ObjectProvider<Fanout<Connection>> fanout, DataSource dataSource) {
-        return new TransactionalEventAppender(fanout::getObject, dataSource);
+    EventAppender fanoutEventAppender(ObjectProvider<Fanout<Connection>> fanout, ListableBeanFactory beans) {
+        return new TransactionalEventAppender(fanout::getObject, DataSourceSelection.select(beans));
     }
 
     // A child context also publishes to its parent, so a listener in each would append every event twice.
     @Bean
     @ConditionalOnMissingBean
     PublishedEventListener fanoutPublishedEventListener(
-            ObjectProvider<EventAppender> appender, ObjectProvider<DataSource> dataSource) {
-        return new PublishedEventListener(appender::getObject, dataSource::getObject);
+            ObjectProvider<EventAppender> appender, ListableBeanFactory beans) {
+        return new PublishedEventListener(appender::getObject, () -> DataSourceSelection.select(beans));
     }
 }

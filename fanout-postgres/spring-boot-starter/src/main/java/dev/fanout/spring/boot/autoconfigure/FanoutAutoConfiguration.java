@@ -2,13 +2,17 @@
 package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.Codec;
+import dev.fanout.DeliveryContext;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.FanoutException;
 import dev.fanout.FanoutListener;
+import dev.fanout.StartRefusedException;
 import dev.fanout.Upcaster;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.PostgresStoreCustomizer;
+import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.FanoutRuntimeHints;
@@ -30,6 +34,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -60,7 +65,12 @@ public final class FanoutAutoConfiguration {
         return builder -> upcasters.orderedStream().forEach(builder::upcaster);
     }
 
-    /** Several data sources without a primary one fail the start. Backing off would leave projections silently idle. */
+    @Bean
+    FanoutCustomizer fanoutDeliveryContextCustomizer(ObjectProvider<DeliveryContext> context) {
+        return builder -> context.ifAvailable(builder::deliveryContext);
+    }
+
+    /** Several data sources without a marked or primary one fail the start. Backing off would leave projections silently idle. */
     @Bean
     @ConditionalOnMissingBean(Fanout.class)
     @ConditionalOnBean(DataSource.class)
@@ -68,7 +78,7 @@ public final class FanoutAutoConfiguration {
     Fanout<Connection> fanout(
             ConfigurableApplicationContext context, FanoutProperties properties, ListenerBeans listeners) {
         UnknownProperties.reject(context.getEnvironment());
-        PostgresStore.Builder store = PostgresStore.builder(context.getBean(DataSource.class));
+        PostgresStore.Builder store = PostgresStore.builder(DataSourceSelection.select(context));
         PropertyMapping.apply(properties, store);
         context.getBeanProvider(PostgresStoreCustomizer.class).orderedStream().forEach(each -> each.customize(store));
 
@@ -77,7 +87,11 @@ public final class FanoutAutoConfiguration {
         context.getBeanProvider(Codec.class).ifAvailable(builder::codec);
         builder.addListener(listeners.asListener());
         context.getBeanProvider(FanoutCustomizer.class).orderedStream().forEach(each -> each.customize(builder));
-        return builder.build();
+        try {
+            return builder.build();
+        } catch (FanoutException failure) {
+            throw explainRouting(failure);
+        }
     }
 
     @Bean
@@ -85,6 +99,18 @@ public final class FanoutAutoConfiguration {
     FanoutLifecycle fanoutLifecycle(
             Fanout<?> fanout, FanoutProperties properties, ConfigurableApplicationContext context) {
         return new FanoutLifecycle(fanout, properties, context);
+    }
+
+    /** {@code AbstractRoutingDataSource} throws a plain {@code IllegalStateException}, often behind a proxy. */
+    private static FanoutException explainRouting(FanoutException failure) {
+        String cause = String.valueOf(
+                NestedExceptionUtils.getMostSpecificCause(failure).getMessage());
+        return cause.startsWith("Cannot determine target DataSource")
+                ? new StartRefusedException(
+                        "the routing DataSource has no target for fanout's own threads, and an engine serves one database:"
+                                + " mark that database's pool with @FanoutDataSource, or run one engine per database",
+                        failure)
+                : failure;
     }
 
     /** Worker threads get the context class loader that is current here. It is Tomcat's if a servlet filter needs the engine. */

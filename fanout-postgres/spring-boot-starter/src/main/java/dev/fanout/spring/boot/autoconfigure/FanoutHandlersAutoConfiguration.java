@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.Fanout;
 import dev.fanout.spring.boot.internal.FanoutProperties;
+import dev.fanout.spring.boot.internal.HandlerChecks;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
 import dev.fanout.spring.boot.internal.handlers.QueueConsumers;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -32,5 +33,12 @@ public final class FanoutHandlersAutoConfiguration {
     @ConditionalOnSingleCandidate(Fanout.class)
     QueueConsumers fanoutQueueConsumers(Fanout<?> fanout, HandlerRegistry registry, FanoutProperties properties) {
         return new QueueConsumers(fanout, registry, properties);
+    }
+
+    @Bean
+    @ConditionalOnSingleCandidate(Fanout.class)
+    HandlerChecks fanoutHandlerChecks(
+            ConfigurableListableBeanFactory factory, Fanout<?> fanout, FanoutProperties properties) {
+        return new HandlerChecks(factory, fanout.codec(), properties.appendOnly());
     }
 }

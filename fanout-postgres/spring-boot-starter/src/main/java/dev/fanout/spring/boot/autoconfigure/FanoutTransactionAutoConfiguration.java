@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.autoconfigure;
 
+import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.transaction.DeliveryTransactionCustomizer;
-import javax.sql.DataSource;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.core.annotation.Order;
 
 /** Runs each delivery to a transactional projection as a transaction of the application's transaction manager. */
 @AutoConfiguration(after = FanoutAutoConfiguration.class)
 @ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
-@ConditionalOnSingleCandidate(DataSource.class)
+@Conditional(OnSelectedDataSourceCondition.class)
 public final class FanoutTransactionAutoConfiguration {
 
     FanoutTransactionAutoConfiguration() {}
@@ -23,7 +23,7 @@ public final class FanoutTransactionAutoConfiguration {
     @Bean
     @Order(0)
     @ConditionalOnMissingBean(name = "fanoutTransactionCustomizer")
-    DeliveryTransactionCustomizer fanoutTransactionCustomizer(ListableBeanFactory beans, DataSource dataSource) {
-        return new DeliveryTransactionCustomizer(beans, dataSource);
+    DeliveryTransactionCustomizer fanoutTransactionCustomizer(ListableBeanFactory beans) {
+        return new DeliveryTransactionCustomizer(beans, DataSourceSelection.select(beans));
     }
 }

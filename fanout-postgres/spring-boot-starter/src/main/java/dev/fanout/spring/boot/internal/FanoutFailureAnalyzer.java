@@ -2,8 +2,10 @@
 package dev.fanout.spring.boot.internal;
 
 import dev.fanout.StartRefusedException;
+import dev.fanout.spring.boot.EventAppender;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
@@ -11,7 +13,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.util.StringUtils;
 
-/** Reports a refused start or an invalid {@code fanout.*} property as a description and an action. */
+/** Reports a refused start, a missing appender or an invalid {@code fanout.*} property as a description and an action. */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class FanoutFailureAnalyzer implements FailureAnalyzer {
 
@@ -24,6 +26,17 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
         for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
             if (cause instanceof StartRefusedException refused) {
                 return refusal(refused);
+            }
+            if (cause instanceof NoSuchBeanDefinitionException missing
+                    && missing.getBeanType() == EventAppender.class
+                    && missing.getNumberOfBeansFound() == 0) {
+                return new FailureAnalysis(
+                        "A bean needs an EventAppender, but fanout is not configured: fanout.enabled is false, there is no"
+                                + " DataSource, or this is a test slice.",
+                        "In a test, add fanout-spring-boot-starter-test and use @AutoConfigureRecordingAppender, which needs no"
+                                + " database, or @AutoConfigureFanout, which starts PostgreSQL. Elsewhere, enable fanout on a"
+                                + " PostgreSQL DataSource, or define an EventAppender bean.",
+                        missing);
             }
             if (cause instanceof InvalidConfigurationPropertyValueException invalid
                     && invalid.getName().startsWith("fanout.")) {

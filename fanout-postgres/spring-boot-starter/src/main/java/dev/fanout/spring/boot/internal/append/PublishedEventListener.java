@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.event.GenericApplicationListener;
@@ -17,16 +18,16 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 public final class PublishedEventListener implements GenericApplicationListener {
 
     private final Supplier<EventAppender> appender;
-    private final Supplier<DataSource> dataSource;
+    private final Supplier<@Nullable DataSource> dataSource;
     private final Map<Class<?>, EventMapping> mappings = new ConcurrentHashMap<>();
 
     /**
      * Creates the listener. Spring creates listeners at the first event of any type, so the dependencies are lazy.
      *
      * @param appender supplies the appender
-     * @param dataSource supplies the engine's data source
+     * @param dataSource supplies the engine's data source, or null if the starter runs no engine
      */
-    public PublishedEventListener(Supplier<EventAppender> appender, Supplier<DataSource> dataSource) {
+    public PublishedEventListener(Supplier<EventAppender> appender, Supplier<@Nullable DataSource> dataSource) {
         this.appender = appender;
         this.dataSource = dataSource;
     }
@@ -63,8 +64,9 @@ public final class PublishedEventListener implements GenericApplicationListener 
             appender.get().append(mapping.toAppend(payload));
         } catch (RuntimeException e) {
             // A multicaster's ErrorHandler may swallow the exception. The change must not commit without its event.
+            DataSource source = dataSource.get();
             LiveTransaction transaction =
-                    LiveTransaction.current(TransactionalEventAppender.transactionKey(dataSource.get()));
+                    source == null ? null : LiveTransaction.current(TransactionalEventAppender.transactionKey(source));
             if (transaction != null) {
                 transaction.setRollbackOnly();
             }

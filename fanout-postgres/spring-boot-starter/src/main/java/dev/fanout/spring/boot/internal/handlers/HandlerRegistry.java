@@ -10,6 +10,7 @@ import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.OnReset;
+import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.transaction.DeliveryTransactionCustomizer;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -19,7 +20,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import javax.sql.DataSource;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.PropertyResolver;
@@ -127,8 +127,8 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
     /** Without the customizer, a JdbcTemplate in the projection would commit on its own and repeat after a failure. */
     private void requireSpringTransactions(HandlerBean bean) {
         String problem = "its effects would not join the delivery's transaction; ";
-        if (factory.getBeanProvider(DataSource.class).getIfUnique() == null) {
-            throw bean.refused(problem + "mark the DataSource that fanout uses as @Primary");
+        if (!DataSourceSelection.isDetermined(factory)) {
+            throw bean.refused(problem + "mark the DataSource that fanout uses as @Primary or @FanoutDataSource");
         }
         DeliveryTransactionCustomizer customizer =
                 factory.getBeanProvider(DeliveryTransactionCustomizer.class).getIfAvailable();

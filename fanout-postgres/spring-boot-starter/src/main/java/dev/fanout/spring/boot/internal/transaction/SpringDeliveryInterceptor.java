@@ -41,14 +41,14 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
 
     @Override
     public void check(List<String> projections) {
-        binder = new TransactionManagers(beans, dataSource, "the transactional projections " + projections).binder();
+        binder = new TransactionManagers(beans, dataSource, projections).binder();
     }
 
     @Override
     public void intercept(Connection connection, Work work) throws Exception {
         ConnectionBinder known = binder;
         if (known == null) {
-            known = new TransactionManagers(beans, dataSource, "a transactional projection").binder();
+            known = new TransactionManagers(beans, dataSource, List.of()).binder();
             binder = known;
         }
         PlatformTransactionManager manager = known.manager();

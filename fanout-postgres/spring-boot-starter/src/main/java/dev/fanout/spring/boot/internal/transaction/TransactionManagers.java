@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.transaction;
 
+import dev.fanout.DeliveryContext;
 import dev.fanout.StartRefusedException;
+import jakarta.persistence.EntityManagerFactory;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -28,13 +32,13 @@ final class TransactionManagers {
 
     private final ListableBeanFactory beans;
     private final DataSource dataSource;
-    private final String subject;
+    private final List<String> projections;
 
-    /** The subject names the affected projections in a refusal. */
-    TransactionManagers(ListableBeanFactory beans, DataSource dataSource, String subject) {
+    /** The projections are empty if their names are unknown. */
+    TransactionManagers(ListableBeanFactory beans, DataSource dataSource, List<String> projections) {
         this.beans = beans;
         this.dataSource = dataSource;
-        this.subject = subject;
+        this.projections = projections;
     }
 
     private static boolean isPresent(String name) {
@@ -63,7 +67,28 @@ final class TransactionManagers {
             throw refusal("the JpaTransactionManager does not use Hibernate with HibernateJpaDialect."
                     + " Use HibernateJpaVendorAdapter");
         }
+        checkTenancy(manager);
         return binder;
+    }
+
+    private void checkTenancy(Object manager) {
+        DeliveryContext context = beans.getBeanProvider(DeliveryContext.class).getIfAvailable();
+        boolean excluded = context != null
+                && !projections.isEmpty()
+                && projections.stream().noneMatch(context::appliesTo);
+        if (!excluded && Jpa.hasConnectionPerTenant(manager)) {
+            throw new StartRefusedException(
+                    subject() + " would write all tenants to one schema, because Hibernate selects a"
+                            + " schema or database for each tenant and a delivery brings its own connection. Use projections that"
+                            + " are not transactional, with @Transactional methods and a DeliveryContext bean");
+        }
+        if (context == null && Jpa.isMultiTenant(manager)) {
+            throw new StartRefusedException(subject() + " cannot run: " + HibernateTenancy.NEEDS_CONTEXT);
+        }
+    }
+
+    private String subject() {
+        return projections.isEmpty() ? "a transactional projection" : "the transactional projections " + projections;
     }
 
     private Object select() {
@@ -123,7 +148,7 @@ final class TransactionManagers {
     }
 
     private StartRefusedException refusal(String causeAndRemedy) {
-        return new StartRefusedException(subject + " cannot run in a Spring transaction, so effects would not be"
+        return new StartRefusedException(subject() + " cannot run in a Spring transaction, so effects would not be"
                 + " exactly-once: " + causeAndRemedy + ", or use a projection that is not transactional");
     }
 
@@ -132,6 +157,18 @@ final class TransactionManagers {
 
         static @Nullable DataSource dataSource(Object manager) {
             return manager instanceof JpaTransactionManager jpa ? jpa.getDataSource() : null;
+        }
+
+        static boolean isMultiTenant(Object manager) {
+            return HibernateTenancy.Sessions.isMultiTenant(factory(manager));
+        }
+
+        static boolean hasConnectionPerTenant(Object manager) {
+            return HibernateTenancy.Sessions.hasConnectionPerTenant(factory(manager));
+        }
+
+        private static EntityManagerFactory factory(Object manager) {
+            return Objects.requireNonNull(((JpaTransactionManager) manager).getEntityManagerFactory());
         }
 
         static @Nullable ConnectionBinder binder(Object manager) {

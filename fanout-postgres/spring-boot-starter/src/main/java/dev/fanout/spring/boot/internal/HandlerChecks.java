@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal;
+
+import dev.fanout.Codec;
+import dev.fanout.CodecException;
+import dev.fanout.DeliveryContext;
+import dev.fanout.Event;
+import dev.fanout.Payload;
+import dev.fanout.Queue;
+import dev.fanout.StartRefusedException;
+import dev.fanout.spring.boot.FanoutConsumer;
+import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.internal.transaction.HibernateTenancy;
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.sql.Connection;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils.MethodFilter;
+
+/** Refuses the start if an annotated handler could not decode its payloads, or would use Hibernate without a tenant. */
+public final class HandlerChecks implements SmartInitializingSingleton {
+
+    private static final Set<Type> NOT_DECODED = Set.of(Event.class, Payload.class, Connection.class, Queue.Item.class);
+
+    private final ConfigurableListableBeanFactory beans;
+    private final Codec codec;
+    private final boolean appendOnly;
+
+    /**
+     * Creates the checks.
+     *
+     * @param beans the application's beans
+     * @param codec the engine's codec
+     * @param appendOnly whether this process runs no handler
+     */
+    public HandlerChecks(ConfigurableListableBeanFactory beans, Codec codec, boolean appendOnly) {
+        this.beans = beans;
+        this.codec = codec;
+        this.appendOnly = appendOnly;
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        if (!appendOnly) {
+            Stream.of(FanoutProjection.class, FanoutConsumer.class)
+                    .flatMap(annotation -> Arrays.stream(beans.getBeanNamesForAnnotation(annotation)))
+                    .filter(beans::isSingleton)
+                    .forEach(this::check);
+        }
+    }
+
+    private void check(String name) {
+        Class<?> type = ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(beans.getBean(name)));
+        String bean = "bean '" + name + "' (" + type.getName() + ")";
+        MethodFilter handlers = method -> AnnotatedElementUtils.hasAnnotation(method, OnEvent.class);
+        MethodIntrospector.selectMethods(type, handlers).forEach(method -> checkPayload(bean, type, method));
+        if (HibernateTenancy.isUsedBy(beans, name)
+                && beans.getBeanProvider(DeliveryContext.class).getIfAvailable() == null) {
+            throw new StartRefusedException(bean + ": " + HibernateTenancy.NEEDS_CONTEXT);
+        }
+    }
+
+    private void checkPayload(String bean, Class<?> owner, Method method) {
+        for (Type parameter : method.getGenericParameterTypes()) {
+            Type resolved = GenericTypeResolver.resolveType(parameter, owner);
+            try {
+                if (!NOT_DECODED.contains(resolved)) {
+                    codec.checkDecodable(resolved);
+                }
+            } catch (CodecException undecodable) {
+                throw new StartRefusedException(
+                        bean + ", method " + method.getName() + ": " + undecodable.getMessage());
+            }
+        }
+    }
+}

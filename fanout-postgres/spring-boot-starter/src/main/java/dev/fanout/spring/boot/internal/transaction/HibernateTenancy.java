@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.transaction;
+
+import jakarta.persistence.EntityManagerFactory;
+import java.util.HashSet;
+import java.util.Set;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.orm.jpa.EntityManagerFactoryInfo;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ObjectUtils;
+
+/** Detects Hibernate's multi-tenancy. */
+public final class HibernateTenancy {
+
+    /** The cause and the remedy, for a handler that would run without a tenant. */
+    public static final String NEEDS_CONTEXT =
+            "Hibernate takes the tenant from a CurrentTenantIdentifierResolver, and fanout's"
+                    + " threads have no current tenant, so the rows of all tenants would go to the fallback tenant. Define a"
+                    + " DeliveryContext bean that sets the tenant";
+
+    private static final boolean PRESENT = isPresent("org.hibernate.SessionFactory")
+            && isPresent("org.springframework.orm.jpa.EntityManagerFactoryInfo");
+
+    private HibernateTenancy() {}
+
+    private static boolean isPresent(String name) {
+        return ClassUtils.isPresent(name, HibernateTenancy.class.getClassLoader());
+    }
+
+    /**
+     * Returns whether a bean depends on a multi-tenant session factory, directly or through other beans.
+     *
+     * @param beans the application's beans
+     * @param name a bean that has been created
+     * @return true if it does
+     */
+    public static boolean isUsedBy(ConfigurableListableBeanFactory beans, String name) {
+        return PRESENT && reaches(beans, name, new HashSet<>());
+    }
+
+    private static boolean reaches(ConfigurableListableBeanFactory beans, String name, Set<String> visited) {
+        if (!visited.add(name)) {
+            return false;
+        }
+        if (Sessions.isMultiTenant(beans.getSingleton(name))) {
+            return true;
+        }
+        // Spring Boot adds these to order a bean, such as a JdbcTemplate, after the database's initialization.
+        String[] ordering = beans.containsBeanDefinition(name)
+                ? beans.getBeanDefinition(name).getDependsOn()
+                : null;
+        for (String dependency : beans.getDependenciesForBean(name)) {
+            if (!ObjectUtils.containsElement(ordering, dependency) && reaches(beans, dependency, visited)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Loaded only if Hibernate is on the class path. */
+    static final class Sessions {
+
+        private Sessions() {}
+
+        static boolean isMultiTenant(@Nullable Object bean) {
+            Object factory =
+                    bean instanceof EntityManagerFactoryInfo info ? info.getNativeEntityManagerFactory() : bean;
+            return factory instanceof SessionFactoryImplementor sessions
+                    && sessions.getCurrentTenantIdentifierResolver() != null;
+        }
+
+        /** Returns whether Hibernate selects a database or schema per tenant when it obtains a connection. */
+        static boolean hasConnectionPerTenant(EntityManagerFactory factory) {
+            return factory.unwrap(SessionFactoryImplementor.class)
+                            .getSessionFactoryOptions()
+                            .isMultiTenancyEnabled()
+                    || factory.getProperties().containsKey("hibernate.multi_tenant.schema_mapper");
+        }
+    }
+}
