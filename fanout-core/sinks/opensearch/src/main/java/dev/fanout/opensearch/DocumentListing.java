@@ -71,6 +71,11 @@ final class DocumentListing {
         return page;
     }
 
+    /** Returns the {@code _id} of a listed entity or stray. */
+    static String documentId(EntityRef listed) {
+        return listed.type().equals(STRAY) ? listed.id() : DocumentEncoder.id(listed);
+    }
+
     void remove(int generation, EntityRef entity) throws InterruptedException {
         if (!entity.type().equals(STRAY)) {
             delete(generation, entity, JSON.createObjectBuilder().add("_id", DocumentEncoder.id(entity)));

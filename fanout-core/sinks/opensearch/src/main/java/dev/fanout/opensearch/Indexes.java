@@ -2,6 +2,7 @@
 package dev.fanout.opensearch;
 
 import static dev.fanout.opensearch.RestApi.JSON;
+import static dev.fanout.opensearch.RestApi.object;
 
 import dev.fanout.OutageException;
 import dev.fanout.opensearch.RestApi.Reply;
@@ -23,7 +24,7 @@ import java.util.regex.Pattern;
 final class Indexes {
 
     static final int NONE = -1;
-    private static final JsonObject WITHOUT_TOMBSTONES = IndexDefinition.parse("filter", """
+    static final JsonObject WITHOUT_TOMBSTONES = IndexDefinition.parse("filter", """
             {"bool": {"must_not": {"term": {"fanout.deleted": true}}}}""");
 
     private final RestApi api;
@@ -185,14 +186,6 @@ final class Indexes {
     /** Returns an index's settings and mapping, or nothing if it is missing, which the next write reports. */
     private static JsonObject description(Reply reply, String index) {
         return reply.status() == 404 ? JsonValue.EMPTY_JSON_OBJECT : object(reply.require("read " + index), index);
-    }
-
-    private static JsonObject object(JsonObject root, String... path) {
-        JsonObject object = root;
-        for (String key : path) {
-            object = object.get(key) instanceof JsonObject child ? child : JsonValue.EMPTY_JSON_OBJECT;
-        }
-        return object;
     }
 
     /**

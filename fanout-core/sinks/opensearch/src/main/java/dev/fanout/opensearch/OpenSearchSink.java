@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.opensearch.client.opensearch.OpenSearchClient;
 
@@ -89,7 +90,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     }
 
     /**
-     * Creates the index and the alias unless the alias exists. The first delivery does the same, so call this only if
+     * Creates the index and the alias unless the alias exists. A running child does the same, so call this only if
      * searches must succeed before then.
      *
      * @throws OutageException if OpenSearch is unavailable or refuses the index
@@ -112,6 +113,16 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     @Override
     public void reset() throws InterruptedException {
         initial.reset();
+    }
+
+    /**
+     * {@inheritDoc}
+     *
+     * <p>The id changes when the index is deleted, recreated, restored from a snapshot or emptied by a query.
+     */
+    @Override
+    public Optional<String> storeId() throws InterruptedException {
+        return initial.storeId();
     }
 
     @Override
@@ -171,7 +182,9 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
     @Override
     public void remove(EntityRef entity) throws InterruptedException {
-        listing.remove(indexes.ensureActive(), entity);
+        int generation = indexes.ensureActive();
+        new IndexIdentity(api, indexes.index(generation)).exclude(DocumentListing.documentId(entity));
+        listing.remove(generation, entity);
     }
 
     /** Writes to one generation. It creates the index at most once, so a deleted index is reported, not hidden. */
@@ -179,12 +192,15 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
         private final int number;
         private final BulkWriter writer;
+        private final IndexIdentity identity;
         private volatile boolean opened;
+        private volatile boolean sampled;
         private volatile long nextCheck = System.nanoTime();
 
         Generation(int number, boolean opened) {
             this.number = number;
             this.opened = opened;
+            this.identity = new IndexIdentity(api, indexes.index(number));
             BulkOutcomes outcomes = new BulkOutcomes(indexes.index(number), definition);
             this.writer = new BulkWriter(api, indexes, number, encoder, outcomes, conflicts, maxBulkBytes);
         }
@@ -197,10 +213,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         @Override
         public List<Outcome> apply(List<Event> batch) throws InterruptedException {
             try {
-                if (!opened) {
-                    indexes.open(number);
-                    opened = true;
-                }
+                openOnce();
                 if (System.nanoTime() - nextCheck >= 0) {
                     indexes.check(number);
                     nextCheck = System.nanoTime() + CHECK_INTERVAL.toNanos();
@@ -208,12 +221,52 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
             } catch (OutageException outage) {
                 return List.of(Outcome.failed(outage));
             }
-            return writer.write(batch);
+            List<Outcome> outcomes = writer.write(batch);
+            if (!sampled) {
+                startSample(batch, outcomes);
+            }
+            return outcomes;
+        }
+
+        @Override
+        public Optional<String> storeId() throws InterruptedException {
+            openOnce();
+            String id = identity.read();
+            if (!id.equals(IndexIdentity.MISSING)) {
+                indexes.check(number); // shows a wrong alias while no event arrives
+            }
+            return Optional.of(id);
         }
 
         @Override
         public void reset() throws InterruptedException {
             indexes.reset(number);
+            sampled = false;
+        }
+
+        private void openOnce() throws InterruptedException {
+            if (!opened) {
+                indexes.open(number);
+                opened = true;
+            }
+        }
+
+        private void startSample(List<Event> batch, List<Outcome> outcomes) throws InterruptedException {
+            List<String> ids = IntStream.range(0, outcomes.size())
+                    .filter(i -> outcomes.get(i).acknowledged() && !batch.get(i).deleted())
+                    .mapToObj(i -> documentId(batch.get(i).entity()))
+                    .distinct()
+                    .limit(IndexIdentity.SAMPLE_SIZE)
+                    .toList();
+            if (ids.isEmpty()) {
+                return;
+            }
+            sampled = true;
+            try {
+                identity.startSample(ids);
+            } catch (OutageException outage) {
+                sampled = false; // the writes have succeeded, so only the sample is tried again
+            }
         }
     }
 

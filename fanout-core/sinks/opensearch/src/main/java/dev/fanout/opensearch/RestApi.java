@@ -112,6 +112,15 @@ final class RestApi {
         }
     }
 
+    /** Returns the object at a path of keys, or an empty object. */
+    static JsonObject object(JsonObject root, String... path) {
+        JsonObject object = root;
+        for (String key : path) {
+            object = object.get(key) instanceof JsonObject child ? child : JsonValue.EMPTY_JSON_OBJECT;
+        }
+        return object;
+    }
+
     Duration timeout() {
         return timeout;
     }

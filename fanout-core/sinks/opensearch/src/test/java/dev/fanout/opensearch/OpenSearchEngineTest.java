@@ -35,6 +35,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the sink in an engine on PostgreSQL against a real server. */
 @Tag("long")
@@ -262,6 +264,62 @@ class OpenSearchEngineTest {
         rebuild();
         Drained.await(fanout, LIMIT);
         assertThat(server.search(name)).containsOnly(entry(PUMP, "pump"), entry(VALVE, "valve"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void an_index_that_is_deleted_needs_a_rebuild_without_any_further_event(boolean stopped, boolean switched)
+            throws Exception {
+        start(server.sink(name));
+        deliver(rename(PUMP, "pump"));
+        if (switched) {
+            rebuild(Rebuilds.Option.BESIDE);
+        }
+        assertThat(fanout.status().problems()).isEmpty();
+
+        if (stopped) {
+            fanout.close();
+            server.deleteIndexes();
+            start(server.sink(name));
+        } else {
+            server.deleteIndexes();
+        }
+        awaitProblem("store_emptied");
+        assertThat(fanout.status().isHealthy()).isFalse();
+        assertThat(fanout.children().list().get(0).needsRebuild()).isTrue();
+
+        rebuild(stopped == switched ? new Rebuilds.Option[0] : new Rebuilds.Option[] {Rebuilds.Option.BESIDE});
+        deliver(rename(VALVE, "valve"));
+        assertThat(server.search(name)).containsOnly(entry(PUMP, "pump"), entry(VALVE, "valve"));
+        assertThat(fanout.children().list().get(0).needsRebuild()).isFalse();
+        assertThat(fanout.status().problems()).isEmpty();
+    }
+
+    @Test
+    void a_generation_whose_mapping_refuses_the_documents_replaces_nothing_until_it_is_complete() throws Exception {
+        start(server.sink(name));
+        deliver(rename(PUMP, "pump"), rename(VALVE, "valve"));
+        fanout.close();
+        start(server.sink(name).mapping("{\"dynamic\": \"strict\"}"));
+
+        fanout.rebuilds().start(CHILD, Rebuilds.Option.BESIDE);
+        awaitProblem("switch_blocked");
+        assertThat(server.search(name)).containsOnlyKeys(PUMP, VALVE);
+
+        server.ok("PUT", "/" + name + ".g1/_mapping", TestServer.MAPPING);
+        fanout.children().requeue(CHILD + "@1");
+        assertThat(fanout.rebuilds().await(CHILD, LIMIT, progress -> {}).map(Rebuild::state))
+                .contains(Rebuild.State.DONE);
+        assertThat(server.indexes(name)).containsExactly(name + ".g1");
+        assertThat(server.search(name)).containsOnlyKeys(PUMP, VALVE);
+        assertThat(fanout.status().problems()).isEmpty();
+    }
+
+    private void awaitProblem(String kind) {
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(fanout.status().problems())
+                        .extracting(Status.Problem::kind)
+                        .contains(kind));
     }
 
     /** Starts an engine whose settings would park any ordinary failure quickly. */

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -278,6 +279,77 @@ class OpenSearchIndexFeaturesTest {
         server.ok("PUT", "/_index_template/" + name, "{\"index_patterns\": [\"" + name + ".*\"], " + feature + "}");
 
         assertThat(outage(sink.apply(named(PUMP, 1, "one")))).containsAnyOf("requires routing", "data stream");
+    }
+
+    @Test
+    void a_data_stream_with_the_sinks_name_is_an_outage() throws Exception {
+        server.ok("PUT", "/_index_template/" + name, "{\"index_patterns\": [\"" + name + "\"], \"data_stream\": {}}");
+        server.ok("PUT", "/_data_stream/" + name, null);
+        try {
+            assertThat(outage(sink.apply(named(PUMP, 1, "one")))).contains(name);
+        } finally {
+            server.ok("DELETE", "/_data_stream/" + name, null);
+        }
+    }
+
+    @Test
+    void the_store_id_survives_deletes_repairs_rewrites_and_restarts() throws Exception {
+        OpenSearchSink annotated = server.sink(name)
+                .mapping("{\"dynamic\": false, \"_meta\": {\"owner\": \"search\"}}")
+                .build();
+        Optional<String> id = annotated.storeId();
+        applyAll(annotated, List.of(named(PUMP, 1, "one")));
+        annotated.remove(PUMP);
+        assertThat(annotated.storeId()).isEqualTo(id);
+
+        applyAll(annotated, List.of(named(PUMP, 1, "one"), named(VALVE, 1, "one")));
+        server.updateByQuery(index, 1);
+        assertThat(annotated.storeId()).isEqualTo(id);
+        applyAll(annotated, List.of(Events.tombstone(PUMP, 2), Events.tombstone(VALVE, 2)));
+        server.ok("POST", "/" + index + "/_close", null);
+        server.ok("POST", "/" + index + "/_open", null);
+
+        assertThat(sink.storeId()).isPresent().isEqualTo(id);
+        assertThat(server.ok("GET", "/" + index, null).toString())
+                .contains("\"owner\":\"search\"", "\"dynamic\":\"false\"");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 20})
+    void the_store_id_changes_when_a_query_empties_the_index(int documents) throws Exception {
+        Optional<String> id = sink.storeId();
+        applyAll(
+                sink,
+                IntStream.range(0, documents)
+                        .mapToObj(i -> named(EntityRef.of("asset", "a" + i), 1, "one"))
+                        .toList());
+        applyAll(sink, List.of(Events.tombstone(VALVE, 1)));
+
+        server.ok("POST", "/" + name + "/_refresh", null);
+        server.ok("POST", "/" + name + "/_delete_by_query", "{\"query\": {\"match_all\": {}}}");
+        if (documents > 1) {
+            applyAll(sink, List.of(named(PUMP, 1, "written before the next check")));
+        }
+
+        Optional<String> changed = sink.storeId();
+        assertThat(changed).isNotEqualTo(id);
+        assertThat(server.sink(name).build().storeId()).isEqualTo(changed);
+    }
+
+    @Test
+    void the_store_id_changes_when_a_snapshot_is_restored_into_the_index() throws Exception {
+        applyAll(sink, List.of(named(PUMP, 1, "one")));
+        Optional<String> id = sink.storeId();
+        String repository = "/_snapshot/" + name;
+        Map<String, String> waiting = Map.of("wait_for_completion", "true");
+        server.ok("PUT", repository, "{\"type\": \"fs\", \"settings\": {\"location\": \"" + name + "\"}}");
+        server.ok("PUT", repository + "/old", waiting, null);
+        applyAll(sink, List.of(named(PUMP, 2, "two")));
+
+        server.ok("POST", "/" + index + "/_close", null);
+        server.ok("POST", repository + "/old/_restore", waiting, null);
+
+        assertThat(sink.storeId()).isNotEqualTo(id);
     }
 
     @Test

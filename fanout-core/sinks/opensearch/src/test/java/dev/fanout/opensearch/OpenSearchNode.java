@@ -16,6 +16,7 @@ final class OpenSearchNode {
         runner.onBuild((number, settings) -> settings.put("network.host", "127.0.0.1")
                 .put("http.port", arguments[1])
                 .putList("node.roles", "cluster_manager", "data", "ingest")
+                .put("path.repo", arguments[0])
                 .put("transport.port", "0")
                 .put("discovery.type", "single-node")
                 .put("http.max_content_length", "2mb")

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.opensearch;
+
+import static dev.fanout.opensearch.DocumentEncoder.METADATA;
+import static dev.fanout.opensearch.RestApi.JSON;
+import static dev.fanout.opensearch.RestApi.object;
+
+import dev.fanout.OutageException;
+import dev.fanout.opensearch.RestApi.Reply;
+import jakarta.json.JsonArray;
+import jakarta.json.JsonObject;
+import jakarta.json.JsonObjectBuilder;
+import jakarta.json.JsonString;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes an id that changes when an index is recreated, restored from a snapshot or emptied.
+ *
+ * <p>OpenSearch's UUIDs cover the first two cases, but survive a delete by query. For that case the mapping's {@code
+ * _meta} holds the ids of a few documents. Deliveries never remove a document, so if these are gone, another writer has
+ * emptied the index, and a counter in {@code _meta} is raised. A marker document would not work: the search alias must
+ * hide it, so a delete through the alias would leave it.
+ */
+final class IndexIdentity {
+
+    static final String MISSING = "missing";
+    static final int SAMPLE_SIZE = 8;
+
+    /** With fewer documents in the sample, their absence counts only if searches find nothing else. */
+    private static final int SUFFICIENT_SAMPLE = 4;
+
+    private final RestApi api;
+    private final String index;
+
+    IndexIdentity(RestApi api, String index) {
+        this.api = api;
+        this.index = index;
+    }
+
+    /** Returns the id, or {@link #MISSING}. */
+    String read() throws InterruptedException {
+        Reply reply = api.send("GET", "/" + index, null);
+        if (reply.isIndexMissing()) {
+            return MISSING;
+        }
+        JsonObject description = object(reply.require("read " + index), index);
+        JsonObject settings = object(description, "settings", "index");
+        return settings.getString("uuid", "") + ":"
+                + object(settings, "history").getString("uuid", "") + ":"
+                + checkSample(new Meta(object(description, "mappings", "_meta")));
+    }
+
+    /** Records the first documents, because the index may be emptied before the next {@link #read}. */
+    void startSample(List<String> ids) throws InterruptedException {
+        Meta meta = meta();
+        if (meta != null && meta.sample().isEmpty()) {
+            store(meta, meta.timesEmptied(), ids);
+        }
+    }
+
+    /** Must precede the removal of a document by a repair. */
+    void exclude(String id) throws InterruptedException {
+        Meta meta = meta();
+        if (meta != null && meta.sample().contains(id)) {
+            store(
+                    meta,
+                    meta.timesEmptied(),
+                    meta.sample().stream().filter(other -> !other.equals(id)).toList());
+        }
+    }
+
+    /** The mapping's {@code _meta}, which may also hold the user's entries. */
+    private record Meta(JsonObject all) {
+
+        int timesEmptied() {
+            return object(all, METADATA).getInt("emptied", 0);
+        }
+
+        List<String> sample() {
+            return object(all, METADATA).get("sample") instanceof JsonArray ids
+                    ? ids.getValuesAs(JsonString::getString)
+                    : List.of();
+        }
+    }
+
+    /** Returns how often the index was emptied, and replaces sampled documents that have become tombstones. */
+    private int checkSample(Meta meta) throws InterruptedException {
+        List<String> live = new ArrayList<>();
+        int missing = 0;
+        for (JsonObject document : get(meta.sample())) {
+            if (document.containsKey("error")) {
+                throw new OutageException(
+                        "OpenSearch could not read from " + index + ": " + new Reply(200, document).errorType(), null);
+            }
+            if (!document.getBoolean("found", false)) {
+                missing++;
+            } else if (!new StoredDocument(document).isTombstone()) {
+                live.add(document.getString("_id"));
+            }
+        }
+        if (live.size() >= SUFFICIENT_SAMPLE) {
+            return meta.timesEmptied();
+        }
+        boolean lost = live.isEmpty() && missing > 0;
+        if (lost) {
+            api.send("POST", "/" + index + "/_refresh", null).require("refresh " + index);
+        }
+        List<String> sample = Stream.concat(live.stream(), searchLive().stream())
+                .distinct()
+                .limit(SAMPLE_SIZE)
+                .toList();
+        if (lost && (sample.isEmpty() || missing >= SUFFICIENT_SAMPLE)) {
+            store(meta, meta.timesEmptied() + 1, sample).require("update the mapping of " + index);
+            return meta.timesEmptied() + 1;
+        }
+        if (!Set.copyOf(sample).equals(Set.copyOf(meta.sample()))) {
+            store(meta, meta.timesEmptied(), sample).require("update the mapping of " + index);
+        }
+        return meta.timesEmptied();
+    }
+
+    private List<JsonObject> get(List<String> ids) throws InterruptedException {
+        if (ids.isEmpty()) {
+            return List.of();
+        }
+        JsonObject request = JSON.createObjectBuilder()
+                .add("ids", JSON.createArrayBuilder(ids))
+                .build();
+        return api.send("POST", "/" + index + "/_mget", Map.of("_source", METADATA), request)
+                .require("read from " + index)
+                .getJsonArray("docs")
+                .getValuesAs(JsonObject.class);
+    }
+
+    private List<String> searchLive() throws InterruptedException {
+        JsonObject search = JSON.createObjectBuilder()
+                .add("query", Indexes.WITHOUT_TOMBSTONES)
+                .add("size", SAMPLE_SIZE)
+                .add("_source", false)
+                .add("track_total_hits", false)
+                .build();
+        return api
+                .send("POST", "/" + index + "/_search", Map.of("allow_partial_search_results", "false"), search)
+                .require("search " + index)
+                .getJsonObject("hits")
+                .getJsonArray("hits")
+                .getValuesAs(JsonObject.class)
+                .stream()
+                .filter(hit -> !hit.containsKey("_routing"))
+                .map(hit -> hit.getString("_id"))
+                .toList();
+    }
+
+    /** Returns null if the mapping cannot be read. That must not fail a write, and {@link #read} reports it. */
+    private @Nullable Meta meta() throws InterruptedException {
+        Reply reply = api.send("GET", "/" + index, null);
+        return reply.isOk() ? new Meta(object(reply.body(), index, "mappings", "_meta")) : null;
+    }
+
+    private Reply store(Meta meta, int timesEmptied, List<String> sample) throws InterruptedException {
+        JsonObjectBuilder own =
+                JSON.createObjectBuilder().add("emptied", timesEmptied).add("sample", JSON.createArrayBuilder(sample));
+        JsonObject mapping = JSON.createObjectBuilder()
+                .add("_meta", JSON.createObjectBuilder(meta.all()).add(METADATA, own))
+                .build();
+        return api.send("PUT", "/" + index + "/_mapping", mapping);
+    }
+}
