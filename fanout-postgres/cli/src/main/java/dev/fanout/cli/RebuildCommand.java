@@ -1,22 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
+import dev.fanout.Progress;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
+import dev.fanout.StoreUnavailableException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Asks a running node for a rebuild, and follows or cancels it. */
+/** Asks a running node for a rebuild, and follows, cancels or forces it. */
 @Command(name = "rebuild", description = "Rebuild a child's store from the history, on a running node.")
 final class RebuildCommand implements Action {
 
@@ -47,6 +52,11 @@ final class RebuildCommand implements Action {
     boolean cancel;
 
     @Option(
+            names = "--force-switch",
+            description = "Let the running --beside rebuild switch although its new generation lacks entities.")
+    boolean forceSwitch;
+
+    @Option(
             names = "--start-timeout",
             paramLabel = "DURATION",
             description = "How long a node has to start it. Default: 15s.")
@@ -60,14 +70,21 @@ final class RebuildCommand implements Action {
 
     @Override
     public Exit run(Session session) {
-        if (Stream.of(beside, drill, follow, cancel).filter(given -> given).count() > 1) {
+        if (Stream.of(beside, drill, follow, cancel, forceSwitch)
+                        .filter(given -> given)
+                        .count()
+                > 1) {
             throw CommandFailure.usage(
-                    "the options do not fit together", "Give at most one of --beside, --drill, --follow and --cancel.");
+                    "the options do not fit together",
+                    "Give at most one of --beside, --drill, --follow, --cancel and --force-switch.");
         }
         session.requireAttached(child);
         Rebuilds<?> rebuilds = session.fanout().rebuilds();
         if (cancel) {
             return cancel(session, rebuilds);
+        }
+        if (forceSwitch) {
+            return forceSwitch(session, rebuilds);
         }
         Rebuild rebuild = follow
                 ? rebuilds.latest(child)
@@ -78,10 +95,54 @@ final class RebuildCommand implements Action {
                 : start(session, rebuilds);
         if (!wait.skip && !rebuild.state().isOver()) {
             session.output().note("Ctrl-C stops only this display. The rebuild continues.");
-            rebuild = rebuilds.await(child, wait.timeout, session.output().progressBar())
-                    .orElse(rebuild);
+            rebuild = await(session, rebuilds, rebuild);
         }
         return report(session, rebuild);
+    }
+
+    /** Returns early if the switch is blocked, because only an operator can end that. A follower keeps waiting. */
+    private Rebuild await(Session session, Rebuilds<?> rebuilds, Rebuild started) {
+        Consumer<? super Progress> progressBar = session.output().progressBar();
+        AtomicBoolean noted = new AtomicBoolean();
+        try {
+            return rebuilds.await(child, wait.timeout, progress -> {
+                        progressBar.accept(progress);
+                        if (started.form() == Rebuild.Form.BESIDE && !noted.get()) {
+                            blocked(session).ifPresent(rebuild -> {
+                                if (!follow) {
+                                    throw new SwitchBlocked();
+                                }
+                                noted.set(true);
+                                session.output().note(rebuild.cause().orElse(""));
+                            });
+                        }
+                    })
+                    .orElse(started);
+        } catch (SwitchBlocked blocked) {
+            return rebuilds.latest(child).orElse(started);
+        }
+    }
+
+    /** Ends the wait from inside the progress callback. */
+    private static final class SwitchBlocked extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    private Optional<Rebuild> blocked(Session session) {
+        try {
+            return session.fanout().rebuilds().latest(child).filter(rebuild -> isBlocked(session, rebuild));
+        } catch (StoreUnavailableException outage) {
+            return Optional.empty(); // the wait outlasts an outage
+        }
+    }
+
+    private boolean isBlocked(Session session, Rebuild rebuild) {
+        return rebuild.form() == Rebuild.Form.BESIDE
+                && rebuild.state() == Rebuild.State.FILLING
+                && rebuild.cause().isPresent()
+                && session.fanout().status().problems().stream()
+                        .anyMatch(problem -> problem.kind().equals("switch_blocked")
+                                && problem.subject().equals(child));
     }
 
     private Rebuild start(Session session, Rebuilds<?> rebuilds) {
@@ -137,13 +198,34 @@ final class RebuildCommand implements Action {
         return Exit.OK;
     }
 
+    private Exit forceSwitch(Session session, Rebuilds<?> rebuilds) {
+        confirmation.require(
+                session,
+                "switch " + child + " to its new generation even if that lacks entities, and drop the current one");
+        boolean changed = rebuilds.forceSwitch(child);
+        session.output()
+                .result(
+                        Json.object("child", child, "changed", changed),
+                        changed
+                                ? child + " switches as soon as its new generation has caught up."
+                                : child + " has no --beside rebuild that waits to switch.");
+        return Exit.OK;
+    }
+
     private Exit report(Session session, Rebuild rebuild) {
         List<String> lines = new ArrayList<>();
         lines.add("Rebuild of " + child + ": " + Text.label(rebuild.state()) + " after "
                 + Durations.format(rebuild.elapsed()) + ", " + Text.events(rebuild.applied()) + " applied, "
                 + Text.entities(rebuild.parked()) + " parked");
         rebuild.cause().ifPresent(cause -> lines.add("  cause: " + cause));
-        if (!rebuild.state().isOver() || rebuild.parked() > 0) {
+        if (isBlocked(session, rebuild)) {
+            session.fanout().children().list().stream()
+                    .filter(generation ->
+                            rebuild.parked() > 0 && generation.name().startsWith(child + "@"))
+                    .forEach(generation -> lines.add("  next:  " + session.command("parked list", generation.name())));
+            lines.add("  or:    " + session.command("rebuild --cancel", child));
+            lines.add("  or:    " + session.command("rebuild --force-switch", child));
+        } else if (!rebuild.state().isOver() || rebuild.parked() > 0) {
             lines.add("  next:  "
                     + session.command(rebuild.state().isOver() ? "parked list" : "rebuild --follow", child));
         }

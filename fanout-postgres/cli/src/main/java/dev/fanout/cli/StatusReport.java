@@ -187,7 +187,7 @@ final class StatusReport {
                 .orElse(
                         lost > 0
                                 ? "retention removed " + Text.events(lost) + " before the child read them"
-                                : "the database was restored, or a rebuild in place was cancelled");
+                                : "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
         problems.add(new Problem(
                 Exit.WARNING,
                 "needs_rebuild",

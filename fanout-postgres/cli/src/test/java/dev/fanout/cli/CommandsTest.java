@@ -5,10 +5,14 @@ import static dev.fanout.cli.Application.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.ChildSpec;
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.Generations;
 import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
 import dev.fanout.Queue;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TcpProxy;
@@ -18,6 +22,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -70,6 +75,39 @@ class CommandsTest {
                 .startsWith("CRITICAL: search")
                 .contains("cause: the store is empty", "next:  rebuild it")
                 .doesNotContain("\033[2J");
+    }
+
+    @Test
+    @Tag("long")
+    void a_blocked_switch_ends_the_wait_and_can_be_forced() throws Exception {
+        app.fanout
+                .children()
+                .attach(ChildSpec.<Connection>named("index").of("assets").projection(new BrokenGenerations()));
+        app.deliver(A);
+
+        assertThat(run("rebuild index --beside").exits(6).out())
+                .contains("unmapped field", "parked list index@1", "rebuild --force-switch index");
+        assertThat(run("status").out()).contains("switch blocked");
+        run("parked requeue index@1 --all").exits(0);
+        assertThat(run("rebuild index --force-switch").exit()).as("needs --yes").isNotZero();
+        run("rebuild index --force-switch --yes").exits(0);
+
+        eventually(() -> app.fanout.children().list().stream()
+                .anyMatch(child -> child.name().equals("index") && child.generation() == 1));
+    }
+
+    /** A projection whose new generations park every event. */
+    private static final class BrokenGenerations implements Projection, Generations<Projection> {
+
+        @Override
+        public Outcome apply(Event event) {
+            return Outcome.applied();
+        }
+
+        @Override
+        public Projection open(int generation) {
+            return event -> Outcome.park("unmapped field");
+        }
     }
 
     /** A command that runs on its own thread until it is closed. */

@@ -42,6 +42,7 @@ final class Actions {
             case "resume" -> onChild("", null, Result.RESUMED, () -> count(children.resume(child())));
             case "rebuild" -> rebuild();
             case "cancel-rebuild" -> cancelRebuild();
+            case "force-switch" -> forceSwitch();
             case "requeue-dead" -> onInstance(true);
             case "requeue-parked" -> onInstance(false);
             default -> throw Refusal.notFound("The console has no such action.");
@@ -140,6 +141,20 @@ final class Actions {
                 confirmation,
                 Result.CANCELLED,
                 () -> count(exchange.fanout().rebuilds().cancel(child)));
+    }
+
+    private Action forceSwitch() {
+        String child = child();
+        Page confirmation = confirmation(
+                "Force the switch of " + child + "?",
+                "Readers switch to the new generation although it lacks entities, and the current generation is"
+                        + " dropped. This cannot be undone.",
+                "Force the switch");
+        return onChild(
+                "",
+                confirmation,
+                Result.FORCED,
+                () -> count(exchange.fanout().rebuilds().forceSwitch(child)));
     }
 
     private Action onChild(String target, @Nullable Page confirmation, Result result, Supplier<Long> change) {

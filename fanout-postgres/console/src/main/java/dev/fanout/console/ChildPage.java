@@ -76,7 +76,7 @@ final class ChildPage {
                         child.partitions().stream().map(this::partition).toList());
         if (attached) {
             addParked(model);
-            addRebuild(model);
+            addRebuild(model, status);
         }
         return new Page("child", name, 2, model);
     }
@@ -180,11 +180,17 @@ final class ChildPage {
                 .with("discard", exchange.button("Discard…", "discard", target));
     }
 
-    private void addRebuild(Model model) {
+    private void addRebuild(Model model, Status status) {
         String declared = ChildSummary.declaredName(name);
         Optional<Rebuild> latest = exchange.fanout().rebuilds().latest(declared);
         boolean running = latest.isPresent() && !latest.get().state().isOver();
+        boolean blocked = status.problems().stream()
+                .anyMatch(problem -> problem.kind().equals("switch_blocked")
+                        && problem.subject().equals(declared));
         model.with("rebuild", latest.map(ChildPage::rebuild))
+                .with(
+                        "forceButton",
+                        blocked ? exchange.button("Force switch…", "force-switch", "child", declared) : null)
                 .with(
                         "rebuildButton",
                         running

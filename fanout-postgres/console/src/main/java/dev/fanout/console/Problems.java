@@ -186,7 +186,7 @@ final class Problems {
         } else if (!difference.isEmpty()) {
             reason = "A drill found that its store differs from the history.";
         } else {
-            reason = "A rebuild was cancelled, or the database was restored.";
+            reason = "Its store was emptied, the database was restored, or a rebuild was cancelled or forced.";
         }
         return Optional.of(new Problem(
                 Badge.bad("Needs rebuild"), name + " needs a rebuild", difference, reason, "Open rebuild", url));

@@ -10,6 +10,7 @@ enum Result {
     RESUMED("Resumed the child."),
     REBUILDING("Started the rebuild."),
     CANCELLED("Cancelled the rebuild."),
+    FORCED("The child switches as soon as its new generation has caught up."),
     UNCHANGED("Nothing was changed: the action no longer applies.");
 
     private final String text;

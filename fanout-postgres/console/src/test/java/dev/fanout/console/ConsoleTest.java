@@ -6,14 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Append;
+import dev.fanout.Appended;
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.Generations;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Queue;
+import dev.fanout.Rebuilds;
 import dev.fanout.Settings;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
@@ -80,6 +83,8 @@ class ConsoleTest {
                                     .partitions(1))
                     .child(name, c -> c.of(name + "-in").projection(name.equals("refusing") ? plain : resettable));
         }
+        builder.stream("switched-in", s -> s.entities("switched").partitions(1))
+                .child("switched", c -> c.of("switched-in").projection(new BrokenGenerations()));
         node = builder.stream("orders", s -> s.entities("order").partitions(1)).stream("shipped", s -> s.partitions(1))
                 .child("forward", c -> c.of("orders").stream("shipped"))
                 .child("hooks", c -> c.of("shipped").queue())
@@ -209,6 +214,7 @@ class ConsoleTest {
                 "resume",
                 "rebuild",
                 "cancel-rebuild",
+                "force-switch",
                 "requeue-dead",
                 "requeue-parked")) {
             Browser.Reply reply = reader.send(
@@ -260,6 +266,38 @@ class ConsoleTest {
         assertThat(reader.page("/")).contains("pauses is paused");
         writer.follow(writer.submit(writer.get("/child?name=pauses"), "/resume"));
         assertThat(state("pauses")).isEqualTo(Children.State.ATTACHED);
+    }
+
+    /** A projection whose new generations park every event. */
+    private static final class BrokenGenerations implements Projection, Generations<Projection> {
+
+        @Override
+        public Outcome apply(Event event) {
+            return Outcome.applied();
+        }
+
+        @Override
+        public Projection open(int generation) {
+            return event -> Outcome.park("unmapped field");
+        }
+    }
+
+    @Test
+    void shows_a_blocked_switch_and_forces_it() throws Exception {
+        Appended appended = node.inTransaction(
+                tx -> node.append(tx, Append.to("switched", "1").eventJson("created", "{}")));
+        node.awaitApplied("switched", appended, Duration.ofSeconds(60));
+        assertThat(writer.page("/child?name=switched")).doesNotContain("Force switch");
+        node.rebuilds().start("switched", Rebuilds.Option.BESIDE);
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> writer.page("/child?name=switched").contains("Force switch"));
+        assertThat(reader.page("/child?name=switched")).contains("switched@1 has parked");
+        assertThat(writer.page("/child?name=switched%401")).contains("/actions/requeue");
+
+        assertThat(writer.follow(confirm("switched", "/force-switch"))).contains("switches as soon as");
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> node.children().list().stream()
+                        .anyMatch(child -> child.name().equals("switched") && child.generation() == 1));
     }
 
     @Test

@@ -40,7 +40,7 @@ final class Clients {
                 .filter(line -> line.startsWith("ACL SETUSER"))
                 .findFirst()
                 .orElseThrow()
-                .split(" ");
+                .split(" ", -1);
         for (RedisServer server : servers) {
             try (Jedis admin = server.admin()) {
                 admin.sendCommand(Protocol.Command.ACL, Arrays.copyOfRange(words, 1, words.length));
