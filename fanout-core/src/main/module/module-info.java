@@ -31,4 +31,5 @@ open module dev.fanout.core {
     exports dev.fanout.internal.topology;
     exports dev.fanout.internal.upcast;
     exports dev.fanout.spi;
+    exports dev.fanout.spi.internal;
 }

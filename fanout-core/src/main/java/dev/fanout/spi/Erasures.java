@@ -33,11 +33,13 @@ public interface Erasures {
      *   <li>clears the state.
      * </ul>
      *
-     * <p>An entity that has no events since its last erasure is left alone. Any change is visible in {@link
+     * <p>An entity that has no events since its last erasure is left alone, unless a node of an earlier release may
+     * have dropped its tombstone. Any change is visible in {@link
      * Leases.Incarnation#erasures()} and raises {@link Claims#generation()}.
      *
      * @param entities at least one entity; the store waits for at most one lock, so that it cannot cause a deadlock
      * @return how far the store got
+     * @throws IllegalStateException if a node runs a release that drops the tombstones
      */
     Batch erase(List<EntityRef> entities);
 

@@ -216,10 +216,15 @@ final class BatchSelector {
         return usedLookahead;
     }
 
-    /** Discards buffered records and lookahead progress. */
-    void reset() {
+    /** Discards buffered records, so that they are read again. */
+    void dropRecords() {
         buffer = List.of();
         tenantLookahead.reset();
+    }
+
+    /** Discards buffered records and lookahead progress. */
+    void reset() {
+        dropRecords();
         retryLookahead.reset();
         partitionReader.reset();
     }

@@ -9,12 +9,14 @@ import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.spi.Platform;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 
 /**
  * The collaborators that all cursors of a node share.
  *
  * @param unknownEventHandler receives the child's name and the reason when a projection reports an unknown event
+ * @param erasures rises when the workers must drop the events that they hold, because some were erased
  */
 public record CursorContext(
         LogCache logCache,
@@ -25,7 +27,32 @@ public record CursorContext(
         WaiterRegistry waiterRegistry,
         PartitionFailureBuffer failureBuffer,
         BiConsumer<String, String> unknownEventHandler,
-        Platform platform) {
+        Platform platform,
+        AtomicLong erasures) {
+
+    /** Creates the context of a node that has seen no erasure. */
+    public CursorContext(
+            LogCache logCache,
+            MemoryBudget memoryBudget,
+            Settings settings,
+            FanoutListener listener,
+            LeaseGuard leaseGuard,
+            WaiterRegistry waiterRegistry,
+            PartitionFailureBuffer failureBuffer,
+            BiConsumer<String, String> unknownEventHandler,
+            Platform platform) {
+        this(
+                logCache,
+                memoryBudget,
+                settings,
+                listener,
+                leaseGuard,
+                waiterRegistry,
+                failureBuffer,
+                unknownEventHandler,
+                platform,
+                new AtomicLong());
+    }
 
     /** Returns a copy with another cache and other settings. */
     public CursorContext with(LogCache otherCache, Settings otherSettings) {
@@ -38,6 +65,7 @@ public record CursorContext(
                 waiterRegistry,
                 failureBuffer,
                 unknownEventHandler,
-                platform);
+                platform,
+                erasures);
     }
 }

@@ -45,6 +45,11 @@ final class CursorPacer {
         return length;
     }
 
+    /** Ends the pause early. */
+    void resume() {
+        pause = null;
+    }
+
     Duration remainingPause() {
         Deadline current = pause;
         return current == null ? Duration.ZERO : current.remaining(platform.nanoTime());

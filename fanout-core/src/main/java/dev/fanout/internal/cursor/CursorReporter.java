@@ -168,6 +168,18 @@ public final class CursorReporter implements HangListener {
         }
     }
 
+    /** Reports that the child did not know a tombstone that it was given as a precaution. */
+    void declined(LogRecord tombstone) {
+        warnThrottled(
+                "declined a tombstone",
+                "child={} does not know type={}, and no delivery of the erased entity={} is recorded, so its tombstone is"
+                        + " dropped. If the child stores such entities, handle the type and rebuild it; otherwise add a"
+                        + " type filter",
+                child,
+                tombstone.event().type(),
+                tombstone.event().entity());
+    }
+
     private void warnThrottled(String what, String format, @Nullable Object... arguments) {
         failed.warnings().warn(LOG, "child=" + child + " " + what, format, arguments);
     }

@@ -14,6 +14,7 @@ import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.delivery.BatchPlanner;
 import dev.fanout.internal.delivery.BatchSizer;
 import dev.fanout.internal.delivery.ChildFilterRunner;
+import dev.fanout.internal.delivery.ChildTombstoneRouter;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.ExternalDelivery;
@@ -97,6 +98,8 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     private final StreamPartition partition;
     private final ChildRuntime<T> childRuntime;
     private final ChildFilterRunner childFilterRunner;
+    private final ChildTombstoneRouter tombstoneRouter;
+    private final ErasureTracker erasureTracker;
     private final BatchDelivery<T> batchDelivery;
     private final CursorState<T> cursorState;
     private final PartitionReader partitionReader;
@@ -152,13 +155,22 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 cursorState,
                 () -> leaseGuard.holds(lease),
                 platform);
+        this.tombstoneRouter = new ChildTombstoneRouter(
+                lease,
+                attachment,
+                childRuntime.spec(),
+                cursorStoreAccess,
+                cursorState,
+                childRuntime.upcasters(),
+                platform);
         this.childFilterRunner = new ChildFilterRunner(
                 childRuntime.childFilter(),
                 childRuntime.pathFilter(),
                 projectionInvoker,
                 cursorStoreAccess.source() == RecordSourceKind.HISTORY,
                 childRuntime.upcasters(),
-                childRuntime.forwardingTarget() != null);
+                childRuntime.forwardingTarget() != null,
+                tombstoneRouter);
         MemoryBudget memoryBudget = cursorContext.memoryBudget();
         this.parkedRedelivery = new ParkedRedelivery<>(
                 attachment,
@@ -175,6 +187,8 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         Backoff backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.pacer = new CursorPacer(platform, backoff);
         this.retryTracker = new RetryTracker(childRuntime.childHealth(), settings, backoff);
+        this.erasureTracker = new ErasureTracker(
+                cursorContext.erasures()::get, cursorStoreAccess.erasureEvidence(), retryTracker, pacer);
         this.batchSizer = new BatchSizer(memoryBudget, FIRST_BATCH);
         this.checkpointScheduler = new CheckpointScheduler(attachment.child(), batchSizer, cursorContext, signal);
         this.log = cursorStoreAccess.log();
@@ -228,6 +242,11 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         signal.run();
     }
 
+    /** Signals that {@link CursorContext#erasures()} has risen. */
+    public void onErasure() {
+        signal.run();
+    }
+
     /** Invalidates the cached state, which may be ahead of the store. The next step reloads it. */
     public void invalidate() {
         pendingInvalidation.request();
@@ -245,6 +264,9 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     public NextStep step() throws Exception {
         if (fenced) {
             return NextStep.ON_SIGNAL;
+        }
+        if (erasureTracker.update()) {
+            batchSelector.dropRecords();
         }
         if (!leaseGuard.holds(lease)) {
             return NextStep.idleFor(settings.reconcileInterval());
@@ -337,6 +359,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         pendingInvalidation.apply();
         cursorState.invalidate();
         retryTracker.clear();
+        tombstoneRouter.reset();
         batchSelector.reset();
         checkpointScheduler.reset();
         redeliveryTimeSlicer.request();
@@ -493,8 +516,13 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     private NextStep scheduleNext(PlannedBatch<T> plannedBatch, DeliveryAttempt<T> attempt, StepProgress stepProgress) {
         boolean stalled = !attempt.hasSucceeded() && !stepProgress.parked() && !stepProgress.settledAhead();
         Outcome failedOutcome = attempt.failure();
+        LogRecord failedRecord = attempt.failedRecord();
+        if (failedOutcome instanceof Outcome.Unknown && failedRecord != null && tombstoneRouter.decline(failedRecord)) {
+            cursorReporter.declined(failedRecord);
+            return NextStep.NOW;
+        }
         if (failedOutcome != null && (attempt.pausesPartition() || (stalled && retryTracker.suspectsOutage()))) {
-            return pausePartition(failedOutcome);
+            return pausePartition(failedOutcome, failedRecord);
         }
         report(failedOutcome == null ? plannedBatch.planner().lastFailure() : failedOutcome, stepProgress.parked());
         return stalled && plannedBatch.plan().settledFromStart() == 0
@@ -528,6 +556,11 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
 
     /** Pauses the whole partition, because nothing succeeds or the projection asked for a pause. */
     private NextStep pausePartition(Outcome failedOutcome) {
+        return pausePartition(failedOutcome, null);
+    }
+
+    private NextStep pausePartition(Outcome failedOutcome, @Nullable LogRecord failedRecord) {
+        erasureTracker.pausedBy(failedRecord);
         Duration length = pacer.pause(failedOutcome, cursorReporter.failures() + 1);
         cursorReporter.failed(failedOutcome, cursorState.position(), length);
         return NextStep.after(length);

@@ -11,6 +11,7 @@ import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.delivery.RetryTracker;
 import dev.fanout.internal.runtime.Deadline;
+import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +47,7 @@ final class DeliveryAttempt<T> {
     private final Map<Long, Due> failedByEntity = new HashMap<>();
 
     private @Nullable Outcome failure;
+    private @Nullable LogRecord failedRecord;
     private boolean succeeded;
     private int deliveredCount;
     private long deliveryNanos;
@@ -71,6 +73,12 @@ final class DeliveryAttempt<T> {
     @Nullable
     Outcome failure() {
         return failure;
+    }
+
+    /** Returns the event that {@link #failure()} is about, or null if there is none or it is unknown. */
+    @Nullable
+    LogRecord failedRecord() {
+        return failedRecord;
     }
 
     /** Returns the number of events passed to the child. */
@@ -184,12 +192,17 @@ final class DeliveryAttempt<T> {
         if (callFailure == null) {
             return;
         }
-        failure = pausesPartition() ? failure : callFailure;
         boolean oneEntity = BatchPlan.isOneEntity(events);
+        int at = deliveryResult.failedAsWhole() ? 0 : deliveryResult.acknowledged();
+        if (!pausesPartition()) {
+            failure = callFailure;
+            failedRecord = deliveryResult.failedAsWhole() && !oneEntity
+                    ? null
+                    : events.get(at).record();
+        }
         if (DeliveryResult.pausesPartition(callFailure) || (deliveryResult.failedAsWhole() && !oneEntity)) {
             return;
         }
-        int at = deliveryResult.failedAsWhole() ? 0 : deliveryResult.acknowledged();
         Due failed = events.get(at);
         failedByEntity.put(failed.entityNo(), failed);
         retryTracker.failed(failed.record(), callFailure, platform.nanoTime());

@@ -32,6 +32,7 @@ public final class ChildFilterRunner {
     private final boolean isBackfill;
     private final Upcasters upcasters;
     private final boolean isForwarding;
+    private final @Nullable ChildTombstoneRouter tombstoneRouter;
 
     /**
      * Creates the filter runner of a partition.
@@ -48,6 +49,19 @@ public final class ChildFilterRunner {
             boolean isBackfill,
             Upcasters upcasters,
             boolean isForwarding) {
+        this(childFilter, pathFilter, projectionInvoker, isBackfill, upcasters, isForwarding, null);
+    }
+
+    /** Creates a filter runner that also passes the tombstones of erased entities that the child may hold. */
+    public ChildFilterRunner(
+            ChildFilter childFilter,
+            Supplier<ChildFilter> pathFilter,
+            ProjectionInvoker projectionInvoker,
+            boolean isBackfill,
+            Upcasters upcasters,
+            boolean isForwarding,
+            @Nullable ChildTombstoneRouter tombstoneRouter) {
+        this.tombstoneRouter = childFilter.acceptsAll() ? null : tombstoneRouter;
         this.childFilter = childFilter;
         this.pathFilter = pathFilter;
         this.projectionInvoker = projectionInvoker;
@@ -91,6 +105,9 @@ public final class ChildFilterRunner {
         if (childFilter.acceptsAll() && records.stream().noneMatch(this::needsExamination)) {
             return new FilterResult(records, List.of(), null);
         }
+        if (tombstoneRouter != null) {
+            tombstoneRouter.prepare(records);
+        }
         List<LogRecord> examined = new ArrayList<>(records);
         Set<Long> skipped = new HashSet<>(deferred);
         List<FilterFailure> failures = new ArrayList<>();
@@ -102,11 +119,14 @@ public final class ChildFilterRunner {
                 }
                 try {
                     ChildFilter filter = isLeftByRebuild(record) ? pathFilter.get() : childFilter;
-                    LogRecord accepted = accept(record, filter, callWatchdog);
+                    LogRecord accepted = bypassesFilter(record, filter) ? record : accept(record, filter, callWatchdog);
                     if (accepted == null) {
                         settled.put(record.position(), Disposition.FILTERED);
                     } else {
                         examined.set(i, accepted);
+                        if (tombstoneRouter != null) {
+                            tombstoneRouter.accepted(accepted);
+                        }
                     }
                 } catch (UnknownRevisionException unknown) {
                     return new FilterResult(examined.subList(0, i), failures, unknown);
@@ -120,6 +140,10 @@ public final class ChildFilterRunner {
             }
         }
         return new FilterResult(examined, failures, null);
+    }
+
+    private boolean bypassesFilter(LogRecord record, ChildFilter filter) {
+        return record.event().erased() && (tombstoneRouter == null || tombstoneRouter.bypassesFilter(record, filter));
     }
 
     /** Returns the record to deliver, or null if the filter rejects it. */

@@ -38,6 +38,8 @@ public final class RetryTracker {
         private final long firstFailedAt;
         private final long firstFailure;
         private long position;
+        private long version;
+        private boolean erased;
         private int attempts;
         private int countedFailures = 1;
         private long lastFailedAt;
@@ -86,6 +88,13 @@ public final class RetryTracker {
         return failing.keySet();
     }
 
+    /** Returns the version that failed last for each entity, unless that event was already erased. */
+    public Map<Long, Long> failedVersions() {
+        return failing.entrySet().stream()
+                .filter(entry -> !entry.getValue().erased)
+                .collect(Collectors.toMap(Map.Entry::getKey, entry -> entry.getValue().version));
+    }
+
     /**
      * Drops the entities whose failed event is behind the cursor or settled. Such an event has expired, or the filter
      * now rejects it, so it is no evidence that the target is up.
@@ -104,6 +113,8 @@ public final class RetryTracker {
         RetryState state = failing.computeIfAbsent(
                 record.entityNo(), first -> new RetryState(now, childHealth.nextFailureSequence(), failure));
         state.position = record.position();
+        state.version = record.event().version();
+        state.erased = record.event().erased();
         state.attempts++;
         childHealth.failed(record.entityNo(), now);
         state.countedFailures += childHealth.classify(state.firstFailure) == FailureVerdict.COUNTED ? 1 : 0;

@@ -249,7 +249,7 @@ public final class Engine<T> {
                     notificationRouter.waiterRegistry(),
                     lagMonitor,
                     this::afterRestore,
-                    this::invalidateCaches);
+                    this::erased);
             running = node;
             if (restarting) {
                 lagMonitor.reset();
@@ -386,7 +386,7 @@ public final class Engine<T> {
      * Drops everything that this process has cached of stored data: the layout and routes, claimed events, instance
      * queues, and the node's workers with their log batches, gates and queue subscriptions. Does not wait for running
      * deliveries.
-     * <p>Other processes learn of a restore or an erasure from the database: a node from its survey, a consumer from its next claim
+     * <p>Other processes learn of a restore from the database: a node from its survey, a consumer from its next claim
      * ({@link dev.fanout.spi.Claims#generation()}), and a process that only appends from its periodic read of the
      * layout.
      */
@@ -399,7 +399,7 @@ public final class Engine<T> {
         }
     }
 
-    /** Drops the cached events after this process has erased some. The node's survey triggers the full invalidation. */
+    /** Drops the cached events after an erasure. The node's workers drop their own copies once its survey shows the erasure. */
     public void erased() {
         consumerManager.invalidateCaches();
         LocalNode<T> node = running;

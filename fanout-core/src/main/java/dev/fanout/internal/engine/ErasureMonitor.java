@@ -10,16 +10,16 @@ import java.time.Duration;
  * Follows up on erasures in a node: drops the caches when a survey shows a new erasure, and clears the failure causes
  * that deliveries in flight have stored since. For use by the reconciler only.
  *
- * <p>Cached events are dropped at once. A full invalidation also replaces all workers, so it happens at most every
- * {@value #INTERVALS_BETWEEN_INVALIDATIONS} reconcile intervals: erasing a tenant changes the count in every survey,
- * and no worker would live long enough to deliver anything.
+ * <p>Cached events are dropped at once. The cursor workers then drop their own copies, at most every {@value
+ * #INTERVALS_BETWEEN_NOTIFICATIONS} reconcile intervals: erasing a tenant changes the count in every survey, and each
+ * time costs them a query and their lookahead. No worker is replaced, because that would reset its retries and pauses.
  */
 public final class ErasureMonitor {
 
-    private static final int INTERVALS_BETWEEN_INVALIDATIONS = 5;
+    private static final int INTERVALS_BETWEEN_NOTIFICATIONS = 5;
     private static final int CAUSES_PER_TRANSACTION = 5_000;
 
-    /** Covers, beyond the handler's own time, the replacement of its worker and the buffering of its failure. */
+    /** Covers, beyond the handler's own time, the notification of its worker and the buffering of its failure. */
     private static final Duration GRACE = Duration.ofMinutes(5);
 
     private static final Duration LONGEST_HANDLER = Duration.ofDays(365);
@@ -28,18 +28,18 @@ public final class ErasureMonitor {
     private final Store<?> store;
     private final Settings settings;
     private final Runnable dropEvents;
-    private final Runnable invalidateCaches;
+    private final Runnable notifyWorkers;
 
     private long known = UNKNOWN;
-    private boolean invalidationDue;
-    private long earliestInvalidation;
+    private boolean notificationDue;
+    private long earliestNotification;
 
-    ErasureMonitor(Store<?> store, Settings settings, Runnable dropEvents, Runnable invalidateCaches) {
+    ErasureMonitor(Store<?> store, Settings settings, Runnable dropEvents, Runnable notifyWorkers) {
         this.store = store;
         this.settings = settings;
         this.dropEvents = dropEvents;
-        this.invalidateCaches = invalidateCaches;
-        this.earliestInvalidation = store.platform().nanoTime();
+        this.notifyWorkers = notifyWorkers;
+        this.earliestNotification = store.platform().nanoTime();
     }
 
     /** Clears one batch of failure causes, and returns whether more may remain. */
@@ -53,16 +53,16 @@ public final class ErasureMonitor {
     void onSurvey(long erasures) {
         if (known != UNKNOWN && erasures != known) {
             dropEvents.run();
-            invalidationDue = true;
+            notificationDue = true;
         }
         known = erasures;
-        if (invalidationDue && store.platform().nanoTime() - earliestInvalidation >= 0) {
-            invalidationDue = false;
-            earliestInvalidation = store.platform().nanoTime()
+        if (notificationDue && store.platform().nanoTime() - earliestNotification >= 0) {
+            notificationDue = false;
+            earliestNotification = store.platform().nanoTime()
                     + settings.reconcileInterval()
-                            .multipliedBy(INTERVALS_BETWEEN_INVALIDATIONS)
+                            .multipliedBy(INTERVALS_BETWEEN_NOTIFICATIONS)
                             .toNanos();
-            invalidateCaches.run();
+            notifyWorkers.run();
         }
     }
 

@@ -110,6 +110,12 @@ final class LocalCursors<T> {
         context = context.with(new LogCache(context.settings()), context.settings());
     }
 
+    /** Makes the workers drop the events that they hold. MUST follow clearing the log cache, which they read again. */
+    void onErasure() {
+        context.erasures().incrementAndGet();
+        cursors.values().forEach(CursorWorker::onErasure);
+    }
+
     void parkedRequestArrived() {
         cursors.values().forEach(CursorWorker::parkedRequestArrived);
     }

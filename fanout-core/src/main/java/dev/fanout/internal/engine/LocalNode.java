@@ -99,7 +99,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.relays = new LocalRelays(context);
         this.rebuilds = new RebuildWorkerFactory<>(store, engineConfig, childRegistry, new RevokedLeaseTracker());
         this.housekeeping = new Housekeeping<>(context, childRegistry, onRestore);
-        this.erasureMonitor = new ErasureMonitor(store, settings, this::dropCachedEvents, onErasure);
+        this.erasureMonitor = new ErasureMonitor(store, settings, onErasure, this::notifyWorkersOfErasure);
         ChildRuntimeCache<T> childRuntimeCache = new ChildRuntimeCache<>(
                 store, engineConfig, childRegistry, this::layout, this::appended, this::refreshCapabilities);
         CursorContext cursorContext = new CursorContext(
@@ -227,6 +227,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     void invalidateCaches() {
         stale.set(true);
         reconcileSoon();
+    }
+
+    private void notifyWorkersOfErasure() {
+        cursors.onErasure();
     }
 
     void dropCachedEvents() {

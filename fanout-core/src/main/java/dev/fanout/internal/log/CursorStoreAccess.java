@@ -6,6 +6,7 @@ import dev.fanout.spi.Log;
 import dev.fanout.spi.Parked;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ErasureEvidence;
 import java.time.Instant;
 import java.util.function.Supplier;
 
@@ -14,10 +15,28 @@ import java.util.function.Supplier;
  *
  * @param clock reads the database clock
  * @param source what {@code log} reads
+ * @param erasureEvidence reads who may hold data of erased entities
  * @param <T> the transaction handle of the store
  */
 public record CursorStoreAccess<T>(
-        Log log, Cursors<T> cursors, Parked parked, Queues queues, Supplier<Instant> clock, RecordSourceKind source) {
+        Log log,
+        Cursors<T> cursors,
+        Parked parked,
+        Queues queues,
+        Supplier<Instant> clock,
+        RecordSourceKind source,
+        ErasureEvidence erasureEvidence) {
+
+    /** Creates the access to a store that keeps no evidence for erasures. */
+    public CursorStoreAccess(
+            Log log,
+            Cursors<T> cursors,
+            Parked parked,
+            Queues queues,
+            Supplier<Instant> clock,
+            RecordSourceKind source) {
+        this(log, cursors, parked, queues, clock, source, ErasureEvidence.NONE);
+    }
 
     /** Returns the stores for reading the published log with the stored cursors. */
     public static <T> CursorStoreAccess<T> of(Store<T> store) {
@@ -27,11 +46,13 @@ public record CursorStoreAccess<T>(
                 store.parked(),
                 store.queues(),
                 store.retention()::now,
-                RecordSourceKind.LOG);
+                RecordSourceKind.LOG,
+                ErasureEvidence.of(store));
     }
 
     /** Returns a copy that reads a sequential source, such as the history, in place of the log. */
     public CursorStoreAccess<T> paged(Log pages, Cursors<T> pagedCursors) {
-        return new CursorStoreAccess<>(pages, pagedCursors, parked, queues, clock, RecordSourceKind.HISTORY);
+        return new CursorStoreAccess<>(
+                pages, pagedCursors, parked, queues, clock, RecordSourceKind.HISTORY, erasureEvidence);
     }
 }

@@ -116,13 +116,23 @@ public final class LogCache {
      * @param records the records; empty if the relay did not read them back
      */
     public void published(StreamPartition at, long tail, List<LogRecord> records) {
+        published(at, tail, records, clearCount());
+    }
+
+    /**
+     * As {@link #published(StreamPartition, long, List)}, but omits the records if the cache was cleared since they were
+     * read: they may have been erased meanwhile.
+     *
+     * @param asOf the value of {@link #clearCount} before the records were read
+     */
+    public void published(StreamPartition at, long tail, List<LogRecord> records, long asOf) {
         synchronized (this) {
             CachedPartition partition = cachedPartition(at);
             partition.notificationCount++;
             partition.tail = tail;
             partition.tailAsOf = partition.notificationCount;
             partition.awaited = false;
-            put(at, records);
+            put(at, asOf == clearCount ? records : List.of());
         }
         notifyReaders(at);
     }
@@ -249,7 +259,7 @@ public final class LogCache {
     }
 
     /** Returns how often the cache was cleared, for {@link #clearOnce}. */
-    synchronized long clearCount() {
+    public synchronized long clearCount() {
         return clearCount;
     }
 
@@ -268,6 +278,7 @@ public final class LogCache {
     /** Drops all cached records and tails. */
     public synchronized void clear() {
         clearCount++;
+        readCoalescer.clear();
         partitions.values().forEach(partition -> {
             partition.batches.clear();
             partition.tail = -1;

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +33,16 @@ public final class PartitionReader {
     private final ReplayedRecordMarker replayedRecordMarker;
     private final Supplier<Instant> clock;
     private volatile RecordSourceKind source;
-    private @Nullable LogRecord lastOfBatch;
-    private @Nullable LogRecord furthest;
+    private @Nullable RecordId lastOfBatch;
+    private @Nullable RecordId furthest;
+
+    /** Identifies a record that was read. MUST NOT keep its content, which may be erased. */
+    private record RecordId(long position, UUID event, Instant committedAt) {
+
+        static RecordId of(LogRecord record) {
+            return new RecordId(record.position(), record.event().id(), record.committedAt());
+        }
+    }
 
     public PartitionReader(
             StreamPartition partition,
@@ -93,30 +102,30 @@ public final class PartitionReader {
         Log.Slab next = readLog(position, limit, bytes);
         confirm(lastOfBatch);
         confirm(furthest);
-        LogRecord last = last(next);
+        RecordId last = last(next);
         if (last != null && (furthest == null || last.position() > furthest.position())) {
             furthest = last;
         }
         return next;
     }
 
-    private void confirm(@Nullable LogRecord seen) {
+    private void confirm(@Nullable RecordId seen) {
         if (seen != null && !isStored(seen)) {
             throw new ForgottenException("the log no longer holds what was read at position " + seen.position());
         }
     }
 
-    private boolean isStored(LogRecord seen) {
-        LogRecord stored = last(log.read(partition, seen.position(), 1, 1, Duration.ZERO));
+    private boolean isStored(RecordId seen) {
+        RecordId stored = last(log.read(partition, seen.position(), 1, 1, Duration.ZERO));
         return stored != null
-                && stored.event().id().equals(seen.event().id())
+                && stored.event().equals(seen.event())
                 && stored.committedAt().equals(seen.committedAt());
     }
 
-    private static @Nullable LogRecord last(Log.Slab batch) {
+    private static @Nullable RecordId last(Log.Slab batch) {
         return batch.records().isEmpty()
                 ? null
-                : batch.records().get(batch.records().size() - 1);
+                : RecordId.of(batch.records().get(batch.records().size() - 1));
     }
 
     /** Resets the furthest record that the lookahead has read. */
@@ -159,7 +168,7 @@ public final class PartitionReader {
                 .takeWhile(one -> !one.committedAt().isAfter(published))
                 .toList();
         // MUST verify against the log: a record that a crash undid was published again later, and is not due yet.
-        if (!due.isEmpty() && !isStored(due.get(due.size() - 1))) {
+        if (!due.isEmpty() && !isStored(RecordId.of(due.get(due.size() - 1)))) {
             return readLog(position, limit, bytes);
         }
         return new Log.Slab(

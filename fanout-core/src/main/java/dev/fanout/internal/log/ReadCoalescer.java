@@ -48,15 +48,20 @@ final class ReadCoalescer {
                         : new Log.Slab(joined.records().subList(0, limit), Optional.empty()));
     }
 
+    /** Keeps later reads from sharing a query that is in flight, whose result may be stale. */
+    void clear() {
+        inFlight.clear();
+    }
+
     /** Runs the query. Unregisters it before waking the waiters, so that a waiter that retries starts a new one. */
     private Log.Slab read(ReadKey readKey, PendingRead ownRead, Supplier<Log.Slab> log) {
         try {
             Log.Slab records = log.get();
-            inFlight.remove(readKey);
+            inFlight.remove(readKey, ownRead);
             ownRead.result().complete(records);
             return records;
         } catch (RuntimeException | Error failure) {
-            inFlight.remove(readKey);
+            inFlight.remove(readKey, ownRead);
             ownRead.result().completeExceptionally(failure);
             throw failure;
         }

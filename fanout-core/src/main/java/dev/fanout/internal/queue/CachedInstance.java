@@ -2,6 +2,7 @@
 package dev.fanout.internal.queue;
 
 import dev.fanout.Event;
+import dev.fanout.Filter;
 import dev.fanout.Payload;
 import dev.fanout.spi.Queues.Subscription;
 import java.util.Objects;
@@ -9,7 +10,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A node's view of a queue instance. Its declarative filter is held by the index in {@link IndexedInstanceCache}. */
+/** A node's view of a queue instance. Its declarative filter is evaluated by the index in {@link IndexedInstanceCache}. */
 final class CachedInstance {
 
     private final long no;
@@ -18,6 +19,7 @@ final class CachedInstance {
     private final String tenant;
     private final String id;
     private final int depthLimit;
+    private final Filter filter;
     private final String functionName;
     private final @Nullable Payload config;
     private final @Nullable Function<Payload, Predicate<Event>> factory;
@@ -31,6 +33,7 @@ final class CachedInstance {
         this.tenant = stored.tenant();
         this.id = stored.id();
         this.depthLimit = stored.depthLimit();
+        this.filter = Filter.parse(stored.filter());
         this.functionName = Objects.requireNonNullElse(stored.function(), "");
         this.config = config;
         this.factory = factory;
@@ -58,6 +61,11 @@ final class CachedInstance {
     /** Returns the name of the filter function; empty if there is none. */
     String functionName() {
         return functionName;
+    }
+
+    /** Returns the declarative filter. */
+    Filter filter() {
+        return filter;
     }
 
     boolean hasFunction() {

@@ -48,6 +48,7 @@ final class EnqueuePlan {
     private final Upcasters upcasters;
     private final Duration upcastTimeout;
     private final ChildFilter childFilter;
+    private final InstanceTombstoneRouter tombstoneRouter;
     private final InstanceFilterRetrier instanceFilterRetrier;
     private final QueueDepthLimiter queueDepthLimiter;
     private final HangIsolatingFilterInvoker calls;
@@ -82,6 +83,7 @@ final class EnqueuePlan {
     EnqueuePlan(
             QueueDeliveryFactory deliveryFactory,
             ChildFilter childFilter,
+            InstanceTombstoneRouter tombstoneRouter,
             InstanceFilterRetrier instanceFilterRetrier,
             QueueDepthLimiter queueDepthLimiter,
             HangIsolatingFilterInvoker calls,
@@ -89,6 +91,7 @@ final class EnqueuePlan {
         this.upcasters = deliveryFactory.upcasters();
         this.upcastTimeout = deliveryFactory.settings().handlerTimeout();
         this.childFilter = childFilter;
+        this.tombstoneRouter = tombstoneRouter;
         this.instanceFilterRetrier = instanceFilterRetrier;
         this.queueDepthLimiter = queueDepthLimiter;
         this.calls = calls;
@@ -107,14 +110,15 @@ final class EnqueuePlan {
      * Offers records in order until the step is full. The position is kept in fields because {@link HangIsolatingFilterInvoker#run}
      * resumes the loop on another thread after a call that hangs.
      *
-     * @param records the records
+     * @param all the records
      * @param prepare returns the form of a record to offer, or null to skip it
-     * @param candidates finds the instances whose declarative filter accepts a record
+     * @param candidates finds the instances to offer a record to, normally a subset of {@link #candidates}
      */
     void offerAll(
-            List<LogRecord> records,
+            List<LogRecord> all,
             Function<LogRecord, @Nullable LogRecord> prepare,
             Function<LogRecord, Collection<CachedInstance>> candidates) {
+        List<LogRecord> records = tombstoneRouter.prepare(all);
         calls.run(() -> {
             while (!remaining.isEmpty() || (offered < records.size() && !isFull())) {
                 if (remaining.isEmpty()) {
@@ -128,6 +132,11 @@ final class EnqueuePlan {
                 offered++;
             }
         });
+    }
+
+    /** Returns the instances whose declarative filter accepts a record, or that a tombstone must reach. */
+    Collection<CachedInstance> candidates(LogRecord record) {
+        return tombstoneRouter.candidates(record);
     }
 
     /**
@@ -174,7 +183,7 @@ final class EnqueuePlan {
             undecided.add(item(instance, record));
             return;
         }
-        if (functionOf(instance) != null && (hung || calls.mustWait(instance))) {
+        if (functionOf(instance, filterOf(record)) != null && (hung || calls.mustWait(instance))) {
             // The next call may hang too, and a shutdown or lost lease must not wait for all of them.
             fallBehind(instance, record, State.CATCHING_UP);
             return;
@@ -205,7 +214,7 @@ final class EnqueuePlan {
 
     /** Returns whether the instance needs a function that cannot be called now. */
     boolean mustWait(CachedInstance instance) {
-        return functionOf(instance) != null && calls.mustWait(instance);
+        return functionOf(instance, childFilter) != null && calls.mustWait(instance);
     }
 
     private boolean decide(CachedInstance instance, LogRecord record) {
@@ -243,11 +252,14 @@ final class EnqueuePlan {
         if (hasUpcastFailed(record)) {
             throw Objects.requireNonNull(upcastFailures.get(record.event().id()));
         }
-        if (!childFilter.passesDeclarative(record.event())) {
+        Event event = record.event();
+        boolean bypasses = tombstoneRouter.bypassesFilters(instance, record);
+        if (!bypasses && !filterOf(record).passesDeclarative(event)) {
             return false;
         }
-        Predicate<Event> function = functionOf(instance);
-        boolean passes = function == null || record.event().erased() || calls.test(instance, function, record.event());
+        Predicate<Event> function = functionOf(instance, filterOf(record));
+        boolean passes =
+                bypasses || function == null || calls.test(instance, ChildFilter.guarded(function, event), event);
         instanceFilterRetrier.succeeded(instance.no(), record.entityNo());
         return passes;
     }
@@ -278,6 +290,7 @@ final class EnqueuePlan {
 
     private void block(Block block, CachedInstance instance, LogRecord record, Throwable failure) {
         blocks.put(List.of(instance.no(), record.entityNo()), block);
+        tombstoneRouter.given(instance, record);
         recordFailure(new InstanceFilterFailure(instance, record.event(), block.attempts(), block.parked(), failure));
     }
 
@@ -291,6 +304,7 @@ final class EnqueuePlan {
         State limitState = queueDepthLimiter.reserve(instance, taken.getOrDefault(instance.no(), 0));
         if (limitState == null) {
             items.add(item(instance, record));
+            tombstoneRouter.given(instance, record);
             taken.merge(instance.no(), 1, Integer::sum);
         }
         return limitState;
@@ -304,8 +318,12 @@ final class EnqueuePlan {
                 record.event().version());
     }
 
-    private @Nullable Predicate<Event> functionOf(CachedInstance instance) {
-        Predicate<Event> ofQueue = childFilter.function();
+    private ChildFilter filterOf(LogRecord record) {
+        return record.event().erased() ? tombstoneRouter.queueFilter() : childFilter;
+    }
+
+    private static @Nullable Predicate<Event> functionOf(CachedInstance instance, ChildFilter queueFilter) {
+        Predicate<Event> ofQueue = queueFilter.function();
         if (!instance.hasFunction()) {
             return ofQueue;
         }
@@ -314,6 +332,7 @@ final class EnqueuePlan {
 
     private void fallBehind(CachedInstance instance, LogRecord record, State why) {
         if (record.position() < requeuedBelow) {
+            tombstoneRouter.given(instance, record);
             blocks.put(
                     List.of(instance.no(), record.entityNo()),
                     new Block(instance.no(), record.entityNo(), 0, false, "requeued events wait for their turn"));

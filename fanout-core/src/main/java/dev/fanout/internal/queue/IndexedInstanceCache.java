@@ -3,7 +3,6 @@ package dev.fanout.internal.queue;
 
 import dev.fanout.Codec;
 import dev.fanout.Event;
-import dev.fanout.Filter;
 import dev.fanout.FilterIndex;
 import dev.fanout.Payload;
 import dev.fanout.spi.Queues;
@@ -103,7 +102,7 @@ public final class IndexedInstanceCache {
         allOfTenant
                 .computeIfAbsent(stored.tenant(), tenant -> new LinkedHashSet<>(2))
                 .add(one);
-        tenants.computeIfAbsent(stored.tenant(), tenant -> new FilterIndex<>()).put(one, Filter.parse(stored.filter()));
+        tenants.computeIfAbsent(stored.tenant(), tenant -> new FilterIndex<>()).put(one, one.filter());
     }
 
     /**
@@ -137,11 +136,13 @@ public final class IndexedInstanceCache {
         }
     }
 
-    /** Returns the tenant's instances whose declarative filter accepts an event, or all of them for an erased event. Calls no filter functions. */
+    /** Returns all instances of a tenant. */
+    synchronized List<CachedInstance> ofTenant(String tenant) {
+        return List.copyOf(allOfTenant.getOrDefault(tenant, Set.of()));
+    }
+
+    /** Returns the tenant's instances whose declarative filter accepts an event. Calls no filter functions. */
     synchronized Collection<CachedInstance> matching(Event event) {
-        if (event.erased()) {
-            return List.copyOf(allOfTenant.getOrDefault(event.entity().tenant(), Set.of()));
-        }
         FilterIndex<CachedInstance> index = tenants.get(event.entity().tenant());
         return index == null ? List.of() : index.passing(event);
     }

@@ -142,10 +142,11 @@ final class InstanceFilterRetrier {
         return enqueuePlan.offerAgain(one, record);
     }
 
-    /** Re-evaluates the declarative filter, which may have changed. */
+    /** Re-evaluates the declarative filter, which may have changed. The tombstones of a blocked entity always pass. */
     private boolean wants(CachedInstance one, LogRecord record) {
-        return deliveryFactory.instanceCache().matching(record.event()).stream()
-                .anyMatch(other -> other.no() == one.no());
+        return record.event().erased()
+                || deliveryFactory.instanceCache().matching(record.event()).stream()
+                        .anyMatch(other -> other.no() == one.no());
     }
 
     /** Suspends retries for an instance whose queue is full. */

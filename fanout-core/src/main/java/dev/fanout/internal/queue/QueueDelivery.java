@@ -78,8 +78,8 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
     /**
      * Creates the delivery for one partition of a queue.
      *
-     * @param childFilter the queue's own filter, applied here only to catch-ups and retries; the cursor applies it to
-     *     its own records
+     * @param childFilter the queue's own filter, applied here only to catch-ups, retries and the tombstones of erasures;
+     *     the cursor applies it to its other records
      */
     QueueDelivery(
             QueueDeliveryFactory deliveryFactory,
@@ -140,8 +140,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
             Outcome later = Outcome.retry(deliveryFactory.settings().reconcileInterval());
             return List.of(new CallResult(events, new DeliveryResult(List.of(later), false)));
         }
-        EnqueuePlan enqueuePlan = new EnqueuePlan(
-                deliveryFactory, ChildFilter.ALL, instanceFilterRetrier, queueDepthLimiter, calls, platform);
+        EnqueuePlan enqueuePlan = newPlan(ChildFilter.ALL);
         List<Outcome> outcomes = fanOut(events.stream().map(Due::record).toList(), enqueuePlan);
         DeliveryResult deliveryResult = new DeliveryResult(outcomes, false);
         plan.settle(events, outcomes);
@@ -152,11 +151,18 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
         return List.of(new CallResult(events.subList(0, outcomes.size()), deliveryResult));
     }
 
+    private EnqueuePlan newPlan(ChildFilter filter) {
+        InstanceTombstoneRouter tombstoneRouter =
+                new InstanceTombstoneRouter(deliveryFactory, childFilter, cursorStoreAccess.erasureEvidence());
+        return new EnqueuePlan(
+                deliveryFactory, filter, tombstoneRouter, instanceFilterRetrier, queueDepthLimiter, calls, platform);
+    }
+
     private List<Outcome> fanOut(List<LogRecord> records, EnqueuePlan enqueuePlan) {
         long cursor = cursorState.cursor().position();
         enqueuePlan.requeuedBelow(cursor);
         try {
-            enqueuePlan.offerAll(records, record -> record, record -> candidatesAtCursor(record, cursor));
+            enqueuePlan.offerAll(records, record -> record, record -> candidatesAtCursor(record, cursor, enqueuePlan));
             return Collections.nCopies(enqueuePlan.offered(), Outcome.applied());
         } catch (CodecException unreadable) {
             List<Outcome> outcomes = new ArrayList<>(Collections.nCopies(enqueuePlan.offered(), Outcome.applied()));
@@ -165,9 +171,9 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
         }
     }
 
-    private Collection<CachedInstance> candidatesAtCursor(LogRecord record, long cursor) {
+    private Collection<CachedInstance> candidatesAtCursor(LogRecord record, long cursor, EnqueuePlan enqueuePlan) {
         horizon = Math.max(horizon, record.position() + 1);
-        return instanceCache.matching(record.event()).stream()
+        return enqueuePlan.candidates(record).stream()
                 .filter(one -> instanceCatchUpTracker.followsCursor(one, record.position(), cursor))
                 .toList();
     }
@@ -208,8 +214,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
     }
 
     private NextStep retry() {
-        EnqueuePlan enqueuePlan = new EnqueuePlan(
-                deliveryFactory, childFilter, instanceFilterRetrier, queueDepthLimiter, calls, platform);
+        EnqueuePlan enqueuePlan = newPlan(childFilter);
         NextStep nextStep = instanceFilterRetrier.retry(enqueuePlan);
         writeInPlace(
                 new Enqueued(enqueuePlan.items(), List.of(), Set.of(), enqueuePlan.blocks(), Map.of()), enqueuePlan);
@@ -259,8 +264,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
         long end = batch.isEmpty()
                 ? cursor
                 : Math.min(cursor, batch.get(batch.size() - 1).position() + 1);
-        EnqueuePlan enqueuePlan = new EnqueuePlan(
-                deliveryFactory, childFilter, instanceFilterRetrier, queueDepthLimiter, calls, platform);
+        EnqueuePlan enqueuePlan = newPlan(childFilter);
         Map<Long, Gate> gates =
                 cursorState.gates(batch.stream().map(LogRecord::entityNo).collect(Collectors.toSet()));
         List<LogRecord> records =
@@ -299,7 +303,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
                         .map(instanceCache::find)
                         .filter(one -> one != null
                                 && one.tenant().equals(record.event().entity().tenant()))
-                : instanceCache.matching(record.event()).stream();
+                : enqueuePlan.candidates(record).stream();
         return matching.filter(one -> {
                     Behind at = due.get(one.no());
                     return at != null && at.position() <= record.position();

@@ -18,11 +18,14 @@ import dev.fanout.spi.History.Place;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
+import dev.fanout.spi.Log;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.ErasureEvidence;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
@@ -48,6 +51,10 @@ public final class PartitionBackfill<T> {
     private final BackfillCheckpointAdapter<T> cursors;
     private final LogCache logCache;
     private final CursorWorker<T> worker;
+    private final ErasureEvidence erasureEvidence;
+    private final Log log;
+    private final AtomicLong erasures;
+    private long seenErasures;
 
     /**
      * Describes the partition to backfill.
@@ -75,6 +82,10 @@ public final class PartitionBackfill<T> {
      */
     PartitionBackfill(
             BackfillTarget backfillTarget, Store<T> store, ChildRuntime<T> childRuntime, CursorContext cursorContext) {
+        this.erasureEvidence = ErasureEvidence.of(store);
+        this.log = store.log();
+        this.erasures = cursorContext.erasures();
+        this.seenErasures = erasures.get();
         this.lease = backfillTarget.lease();
         this.attachment = backfillTarget.attachment();
         this.rebuild = backfillTarget.rebuild();
@@ -132,6 +143,11 @@ public final class PartitionBackfill<T> {
         cursors.begin(attachment, partition);
         if (isComplete()) {
             return NextStep.NOW;
+        }
+        long knownErasures = erasures.get();
+        if (knownErasures != seenErasures) {
+            reader.replaceErased(erasureEvidence, log);
+            seenErasures = knownErasures;
         }
         // The cached end of the log does not apply here: a page may be empty for this child although more follow.
         logCache.clear();

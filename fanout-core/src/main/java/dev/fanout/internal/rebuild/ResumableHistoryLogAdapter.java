@@ -11,11 +11,13 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.ErasureEvidence;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -99,6 +101,30 @@ final class ResumableHistoryLogAdapter implements Log {
         setPage(List.of());
         behind = null;
         return begin;
+    }
+
+    /** Reads those records of the page in memory again that were erased since. They keep their positions. */
+    void replaceErased(ErasureEvidence erasureEvidence, Log log) {
+        if (!page.isEmpty()) {
+            Map<Long, Long> erased = erasureEvidence.erasedVersions(
+                    page.stream().map(LogRecord::entityNo).toList());
+            page = page.stream()
+                    .map(one -> !one.event().erased() && one.event().version() < erased.getOrDefault(one.entityNo(), 0L)
+                            ? readAgain(one, log)
+                            : one)
+                    .toList();
+        }
+    }
+
+    private LogRecord readAgain(LogRecord record, Log log) {
+        Event event =
+                log.event(record.event().entity(), record.event().version()).orElse(record.event());
+        return new LogRecord(
+                record.position(),
+                record.committedAt(),
+                record.entityNo(),
+                record.size(),
+                rebuild.effects() ? event : event.asReplayed());
     }
 
     /** Returns whether the backfill is complete and stored as such. */

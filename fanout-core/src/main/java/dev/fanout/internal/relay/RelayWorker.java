@@ -259,6 +259,7 @@ public final class RelayWorker implements Worker {
         // After a failure the database may have lost cached publications, and only a poll that moves rows detects that.
         boolean expected = (notifiedBy != null && !duplicate) || state.more || skipReadBack;
         boolean fullScan = source == WakeSource.BACKSTOP && begun - state.nextFullScan >= 0;
+        long clearCount = logCache.clearCount();
         Publication publication;
         try {
             publication = outbox.publish(request(state, fullScan, expected));
@@ -276,7 +277,7 @@ public final class RelayWorker implements Worker {
         state.local = source == WakeSource.LOCAL;
         state.frontier.update(publication, full);
         if (rows > 0) {
-            cachePublished(state, publication.placed());
+            cachePublished(state, publication.placed(), clearCount);
             listener.published(lane, rows, source);
             state.frontierDirty = true;
             state.lastRows = begun;
@@ -353,13 +354,13 @@ public final class RelayWorker implements Worker {
                 otherNodesAlive.getAsBoolean());
     }
 
-    private void cachePublished(CachedState state, List<Placed> placed) {
+    private void cachePublished(CachedState state, List<Placed> placed, long clearCount) {
         Map<StreamPartition, List<LogRecord>> records = new LinkedHashMap<>();
         for (Placed row : placed) {
             state.tails.put(row.at(), row.position() + 1);
             List<LogRecord> of = records.computeIfAbsent(row.at(), at -> new ArrayList<>());
             row.record().ifPresent(of::add);
         }
-        records.forEach((at, fresher) -> logCache.published(at, state.tails.getOrDefault(at, 0L), fresher));
+        records.forEach((at, fresher) -> logCache.published(at, state.tails.getOrDefault(at, 0L), fresher, clearCount));
     }
 }

@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects a child's events: applies the declarative filter first, then the registered function. An erased event
- * passes both, because the child may hold data of its entity.
+ * Selects a child's events: applies the declarative filter first, then the registered function. A function that
+ * throws for the tombstone of an erased entity rejects it: the payload and headers that it expects are gone.
  *
  * @param declarative the declarative filter, if any
  * @param function the filter function, if any
@@ -36,17 +36,41 @@ public record ChildFilter(
 
     @Override
     public boolean test(Event event) {
-        return event.erased() || (passesDeclarative(event) && (function == null || function.test(event)));
+        return passesDeclarative(event) && (function == null || function.test(event));
     }
 
     /** Tests an event, limiting the function to the handler timeout. */
     public boolean test(Event event, CallWatchdog callWatchdog) {
-        return event.erased() || (passesDeclarative(event) && (function == null || callWatchdog.test(function, event)));
+        return passesDeclarative(event) && (function == null || callWatchdog.test(guarded(function, event), event));
+    }
+
+    /** Returns the function to call for an event: for a tombstone of an erasure, one that rejects instead of throwing. */
+    public static Predicate<Event> guarded(Predicate<Event> function, Event event) {
+        if (!event.erased()) {
+            return function;
+        }
+        return tombstone -> {
+            try {
+                return function.test(tombstone);
+            } catch (Exception | AssertionError expectsContent) {
+                return false;
+            }
+        };
+    }
+
+    /** Returns the declarative filters, including those of a combined filter. */
+    public List<Filter> declaratives() {
+        if (function instanceof AllOf all) {
+            return all.filters().stream()
+                    .flatMap(one -> one.declaratives().stream())
+                    .toList();
+        }
+        return declarative == null ? List.of() : List.of(declarative);
     }
 
     /** Tests only the declarative filter, which runs no user code and needs no timeout. */
     public boolean passesDeclarative(Event event) {
-        return declarative == null || event.erased() || declarative.passes(event);
+        return declarative == null || declarative.passes(event);
     }
 
     /** Returns whether events of a type can pass. Runs no user code. */

@@ -31,6 +31,10 @@ import dev.fanout.spi.Parked.Request;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues.Behind;
 import dev.fanout.spi.Queues.Enqueued;
+import dev.fanout.spi.internal.ErasureEvidence;
+import dev.fanout.spi.internal.ErasureEvidence.ErasedTypes;
+import dev.fanout.spi.internal.ErasureEvidence.OfChild;
+import dev.fanout.spi.internal.ErasureEvidence.OfQueue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -133,6 +137,34 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
         erasures.erase(List.of(A));
 
         assertThat(waiting()).isOne();
+    }
+
+    @Test
+    void the_evidence_names_the_children_and_instances_that_received_an_erased_entity() {
+        ErasureEvidence evidence =
+                erasures instanceof ErasureEvidence kept ? kept : abort("the store keeps no evidence");
+        LogRecord ofA = read(assets(0)).get(0);
+        long a = ofA.entityNo();
+        long b = read(assets(0)).get(1).entityNo();
+        long c = read(assets(0)).get(2).entityNo();
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"), List.of(ofA));
+        park(ofA);
+
+        erasures.erase(List.of(A));
+        erasures.erase(List.of(AppendBuilder.asset("b")));
+
+        ErasedTypes types = new ErasedTypes(Set.of(ofA.event().type()), true);
+        List<Long> all = List.of(a, b, c);
+        assertThat(evidence.erasedVersions(all)).isEqualTo(Map.of(a, 4L, b, 4L));
+        assertThat(evidence.ofChild(child("search"), all))
+                .isEqualTo(Map.of(
+                        a, new OfChild(4, true, false, true, types), b, new OfChild(4, false, false, true, types)));
+        assertThat(evidence.ofQueue(QUEUE, all))
+                .isEqualTo(Map.of(
+                        a,
+                        new OfQueue(Set.of(instanceNo), Set.of(), types),
+                        b,
+                        new OfQueue(Set.of(), Set.of(), types)));
     }
 
     @Test

@@ -4,8 +4,11 @@ package dev.fanout.testkit.memory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
@@ -14,6 +17,7 @@ import java.util.stream.Collectors;
 final class ErasureTable {
 
     private final Map<Long, ErasureRow> rows = new HashMap<>();
+    private final Map<String, Set<String>> types = new HashMap<>();
     private final AtomicReference<Long> count = new AtomicReference<>(0L);
     private final AtomicReference<Instant> clearedAt = new AtomicReference<>(Instant.MIN);
     private final UndoLog undoLog;
@@ -22,11 +26,27 @@ final class ErasureTable {
         this.undoLog = undoLog;
     }
 
-    private record ErasureRow(String tenant, long version, Instant erasedAt) {}
+    /** {@code lastAttachment} is the highest attachment number at the time of the erasure. */
+    record ErasureRow(String tenant, long version, Instant erasedAt, int lastAttachment, boolean typesRecorded) {}
 
-    void add(long entityNo, String tenant, long version, Instant now) {
-        undoLog.put(rows, entityNo, new ErasureRow(tenant, version, now));
+    void add(long entityNo, ErasureRow row) {
+        undoLog.put(rows, entityNo, row);
         undoLog.set(count, count() + 1);
+    }
+
+    Optional<ErasureRow> find(long entityNo) {
+        return Optional.ofNullable(rows.get(entityNo));
+    }
+
+    void addTypes(String entityType, List<String> eventTypes) {
+        Set<String> all = new HashSet<>(types(entityType));
+        all.addAll(eventTypes);
+        undoLog.put(types, entityType, Set.copyOf(all));
+    }
+
+    /** Returns the types of the events that were erased from entities of a type. */
+    Set<String> types(String entityType) {
+        return types.getOrDefault(entityType, Set.of());
     }
 
     long count() {

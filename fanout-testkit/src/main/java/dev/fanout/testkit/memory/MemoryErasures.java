@@ -7,20 +7,26 @@ import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Route;
 import dev.fanout.spi.Blocks.Block;
 import dev.fanout.spi.Erasures;
+import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.ErasureEvidence;
+import dev.fanout.testkit.memory.ErasureTable.ErasureRow;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
 /** Implements {@link Erasures} in memory, with one entity per transaction. */
-final class MemoryErasures implements Erasures {
+final class MemoryErasures implements Erasures, ErasureEvidence {
 
     private static final String STARVED = "starved: ";
     private static final Pattern DRILL_FINDINGS = Pattern.compile("[0-9,]+ of [0-9,]+ entities differ");
@@ -58,11 +64,58 @@ final class MemoryErasures implements Erasures {
                     List.of(new EntityAppend(
                             entity, any, any, Optional.empty(), List.of(tombstone), Optional.empty())));
             tx.commit(true, () -> {
+                record(entity, row);
                 database.entities.rewrite(entity, event -> tombstone(event.id(), entity, event.routes()));
-                database.erasures.add(row.no(), entity.tenant(), row.version() + 1, database.clock.instant());
             });
         }
         return true;
+    }
+
+    /** Records an erasure. MUST precede the rewriting of the events, which removes their types. */
+    private void record(EntityRef entity, EntityTable.EntityRow row) {
+        ErasureTable erasures = database.erasures;
+        long before = erasures.version(row.no());
+        List<String> types = database.entities.history(entity).stream()
+                .filter(event -> event.version() > before && event.version() <= row.version())
+                .map(event -> event.facts().type())
+                .toList();
+        boolean complete = types.size() == row.version() - before
+                && erasures.find(row.no()).map(ErasureRow::typesRecorded).orElse(true);
+        int lastAttachment = database.layout.layout().attachments().stream()
+                .mapToInt(Attachment::no)
+                .max()
+                .orElse(0);
+        erasures.addTypes(entity.type(), types);
+        erasures.add(
+                row.no(),
+                new ErasureRow(entity.tenant(), row.version() + 1, database.clock.instant(), lastAttachment, complete));
+    }
+
+    @Override
+    public Map<Long, Long> erasedVersions(Collection<Long> entities) {
+        return byEntity(entities, (entity, erasure) -> erasure.version());
+    }
+
+    @Override
+    public Map<Long, OfChild> ofChild(Attachment child, Collection<Long> entities) {
+        return byEntity(
+                entities, (entity, erasure) -> new ErasureEvidenceReader(database).ofChild(child, entity, erasure));
+    }
+
+    @Override
+    public Map<Long, OfQueue> ofQueue(String queue, Collection<Long> entities) {
+        return byEntity(
+                entities, (entity, erasure) -> new ErasureEvidenceReader(database).ofQueue(queue, entity, erasure));
+    }
+
+    private <R> Map<Long, R> byEntity(Collection<Long> entities, BiFunction<Long, ErasureRow, R> reader) {
+        return nodeConnection.read(() -> {
+            Map<Long, R> found = new HashMap<>();
+            for (long entity : entities) {
+                database.erasures.find(entity).ifPresent(erasure -> found.put(entity, reader.apply(entity, erasure)));
+            }
+            return found;
+        });
     }
 
     private static NewEvent tombstone(UUID id, EntityRef entity, List<Route> routes) {

@@ -39,6 +39,10 @@ final class QueueTable {
             .thenComparing(CatchUpKey::instance));
     private final Map<Long, Long> lost = new HashMap<>();
     private final Map<Long, Long> discarded = new HashMap<>();
+
+    /** The instances and entities whose delivery records were pruned, with version 0. */
+    private final Map<DeliveryKey, Boolean> receipts = new HashMap<>();
+
     final BlockTable blocks;
     private final UndoLog undoLog;
     private final Sequence numbers;
@@ -324,6 +328,15 @@ final class QueueTable {
                 deleted.add(event);
             }
         });
-        deleted.forEach(event -> undoLog.remove(delivered, event));
+        for (DeliveryKey event : deleted) {
+            undoLog.remove(delivered, event);
+            undoLog.put(receipts, new DeliveryKey(event.instance(), event.entityNo(), 0), true);
+        }
+    }
+
+    /** Returns whether any event of an entity was ever enqueued for an instance. */
+    boolean hasReceived(long instance, long entityNo) {
+        DeliveryKey any = new DeliveryKey(instance, entityNo, 0);
+        return receipts.containsKey(any) || !isNewer(any);
     }
 }

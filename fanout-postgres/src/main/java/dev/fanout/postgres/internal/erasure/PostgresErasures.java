@@ -11,17 +11,24 @@ import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Erasures;
+import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Limits;
+import dev.fanout.spi.internal.ErasureEvidence;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Implements {@link Erasures} with the functions of migration V13. */
-public final class PostgresErasures implements Erasures {
+/** Implements {@link Erasures} with the SQL functions of the schema, and reads who received the erased entities. */
+public final class PostgresErasures implements Erasures, ErasureEvidence {
 
     /** A transaction takes no further entity once it has rewritten this many events. */
     private static final int EVENTS_PER_TRANSACTION = 10_000;
@@ -30,6 +37,7 @@ public final class PostgresErasures implements Erasures {
     private static final int OPENING_RESULTS = 3;
 
     private static final String LOCK_NOT_AVAILABLE = "55P03";
+    private static final String NOT_IN_PREREQUISITE_STATE = "55000";
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -64,6 +72,10 @@ public final class PostgresErasures implements Erasures {
                             what + ": an open transaction has held the entity's lock for 30 s; end it and call again."
                                     + " Do not erase inside a transaction that has appended to the entity",
                             e);
+                }
+                if (NOT_IN_PREREQUISITE_STATE.equals(e.getSQLState())) {
+                    String reason = SqlFailures.reason(e).lines().findFirst().orElse("");
+                    throw new IllegalStateException(what + " is refused: " + reason.replaceFirst("^ERROR: ", ""));
                 }
                 if (SqlFailures.forbidden(e)) {
                     throw new FanoutException(
@@ -125,6 +137,56 @@ public final class PostgresErasures implements Erasures {
                         .all(row -> new EntityRef(tenant, row.getString(1), row.getString(2)));
             }
         });
+    }
+
+    @Override
+    public Map<Long, Long> erasedVersions(Collection<Long> entities) {
+        return byEntity("erasure/read-erased-versions", to -> to.add(numbers(entities)), row -> row.getLong(2));
+    }
+
+    @Override
+    public Map<Long, OfChild> ofChild(Attachment child, Collection<Long> entities) {
+        return byEntity(
+                "erasure/read-child-evidence",
+                to -> to.add(child.no()).add(numbers(entities)),
+                row -> new OfChild(
+                        row.getLong(4), row.getBoolean(5), row.getBoolean(6), row.getBoolean(7), types(row)));
+    }
+
+    @Override
+    public Map<Long, OfQueue> ofQueue(String queue, Collection<Long> entities) {
+        return byEntity(
+                "erasure/read-queue-evidence",
+                to -> to.add(numbers(entities)).add(queue),
+                row -> new OfQueue(instances(row, 4), instances(row, 5), types(row)));
+    }
+
+    private interface Binder {
+        void bind(Parameters to) throws SQLException;
+    }
+
+    /** Runs a query whose first column is an entity's number. */
+    private <R> Map<Long, R> byEntity(String name, Binder binder, MultiResults.Reader<R> reader) {
+        return connectionRunner.autocommit("reading erasures", connection -> {
+            String sql = storeContext.statements().chain("jdbc/plan-by-index", name);
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                binder.bind(Parameters.of(statement));
+                return MultiResults.of(statement).skip(1).all(row -> Map.entry(row.getLong(1), reader.of(row))).stream()
+                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+            }
+        });
+    }
+
+    private static long[] numbers(Collection<Long> entities) {
+        return entities.stream().mapToLong(Long::longValue).distinct().toArray();
+    }
+
+    private static ErasedTypes types(ResultSet row) throws SQLException {
+        return new ErasedTypes(Set.of((String[]) row.getArray(2).getArray()), row.getBoolean(3));
+    }
+
+    private static Set<Long> instances(ResultSet row, int column) throws SQLException {
+        return Set.of((Long[]) row.getArray(column).getArray());
     }
 
     private PreparedStatement prepareDurable(Connection connection, String name) throws SQLException {

@@ -46,6 +46,7 @@ record Migration(String version, String script, int checksum) {
         "V15__operator_requests.sql",
         "V16__problems.sql",
         "V17__incomplete_stores.sql",
+        "V18__erasure_recipients.sql",
     };
 
     static List<Migration> all() {

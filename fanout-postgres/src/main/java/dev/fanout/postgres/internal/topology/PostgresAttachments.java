@@ -271,6 +271,7 @@ public final class PostgresAttachments implements Attachments {
         rows += remove("sweeping waiting items of removed instances", "topology/sweep-items", limit);
         rows += remove("sweeping held items of removed instances", "topology/sweep-held", limit);
         rows += remove("sweeping delivery records of removed instances", "topology/sweep-delivered", limit);
+        rows += remove("sweeping receipts of removed instances", "topology/sweep-receipts", limit);
         rows += remove("sweeping removed instances", "topology/sweep-instances", limit);
         return new Swept(rows, remove("sweeping records", "topology/sweep-log", limit));
     }

@@ -112,7 +112,7 @@ class ErasureTest {
         Rollup byMail =
                 Rollup.named("by-mail", event -> Contribution.to(event.payload().json(), 1));
         Fanout<Connection> node = open(customers().stream("vip", s -> s).stream("mailing", s -> s)
-                .filter("none", event -> false)
+                .filter("by-ada", event -> MARKER.equals(event.headers().get("by")))
                 .instanceFilter("failing", config -> event -> {
                     throw new IllegalStateException(event.payload().json());
                 })
@@ -124,7 +124,7 @@ class ErasureTest {
                                 .filter(Filter.type("customer.moved")
                                         .where("payload.mail")
                                         .exists()))
-                .child("to-vip", c -> c.of("customers").stream("vip").filter("none"))
+                .child("to-vip", c -> c.of("customers").stream("vip").filter("by-ada"))
                 .child("nested", c -> c.of("vip").projection(nested))
                 .child("named", c -> c.of("mailing").projection(named))
                 .child("paused", c -> c.of("customers").projection(paused))
@@ -149,6 +149,7 @@ class ErasureTest {
                 .isEqualTo(3));
         jobs.fail(jobs.claim("acme", "all", 1, MINUTE), MARKER);
         eventually(() -> assertThat(tablesWithMarker()).contains("parked_entity", "queue_block"));
+        eventually(() -> assertThat(List.of(filtered, nested)).allMatch(child -> child.rows.containsKey(ADA)));
         node.rebuilds().start("plain");
         assertThat(node.rebuilds().await("plain", PATIENCE, progress -> {})).isPresent();
         database.execute("update fanout.rebuild set cause = ?", MARKER);
@@ -172,7 +173,7 @@ class ErasureTest {
         assertThat(List.of(paused, delayed, parking))
                 .allSatisfy(child -> assertThat(child.erasedVersions()).containsExactly(1L, 2L, 3L));
         assertThat(drain(jobs, "all")).containsExactly(1L, 2L, 3L);
-        assertThat(drain(jobs, "selective")).containsExactly(3L);
+        assertThat(jobs.claim("acme", "selective", 9, MINUTE)).isEmpty();
         assertThat(drain(jobs, "blocked")).containsExactly(1L, 2L, 3L);
         assertThat(jobs.claim("bolt", "all", 9, MINUTE))
                 .singleElement()

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.delivery;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Filter;
+import dev.fanout.internal.log.CursorStoreAccess;
+import dev.fanout.internal.log.RecordSourceKind;
+import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.topology.ErasedTypeMatcher;
+import dev.fanout.internal.upcast.Upcasters;
+import dev.fanout.spi.Cursors.Aside;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.ErasureEvidence.OfChild;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Decides, for one partition, which tombstones of erased entities bypass the child's filter. The filter cannot decide
+ * this: the events that it accepted are gone, and it may have changed since.
+ *
+ * <p>A child holds an entity if it has a gate for it, or if this worker has accepted one of its events. Without either,
+ * the child may still hold it: see {@link OfChild#unrecorded()}, or an earlier worker delivered an event to an external
+ * store and wrote no checkpoint. The tombstone then passes as a precaution, unless the filter's types rule the entity
+ * out.
+ */
+public final class ChildTombstoneRouter {
+
+    private final Attachment attachment;
+    private final CursorStoreAccess<?> storeAccess;
+    private final CursorState<?> cursorState;
+    private final Upcasters upcasters;
+    private final Platform platform;
+    private final boolean isQueue;
+    private final boolean isExternal;
+
+    /** The last accepted position of each entity, until the cursor has passed it and the gate takes over. */
+    private final Map<Long, Long> accepted = new HashMap<>();
+
+    /** Likewise for the tombstones that passed as a precaution for a filter that names no types. */
+    private final Map<Long, Long> declinable = new HashMap<>();
+
+    private final Map<Long, Long> declined = new HashMap<>();
+    private Map<Long, OfChild> evidence = Map.of();
+    private Set<Long> gated = Set.of();
+    private boolean hasAccepted;
+
+    /** Whether records published before {@link #trackedSince} may have been delivered without a checkpoint. */
+    private boolean hasUntrackedDeliveries;
+
+    private long trackedSince;
+    private Instant trackedSinceByDatabase = Instant.MAX;
+
+    public ChildTombstoneRouter(
+            Lease lease,
+            Attachment attachment,
+            ChildSpec<?> spec,
+            CursorStoreAccess<?> storeAccess,
+            CursorState<?> cursorState,
+            Upcasters upcasters,
+            Platform platform) {
+        this.attachment = attachment;
+        this.storeAccess = storeAccess;
+        this.cursorState = cursorState;
+        this.upcasters = upcasters;
+        this.platform = platform;
+        this.isQueue = spec.kind() == ChildSpec.Kind.QUEUE;
+        this.isExternal = spec.projection() != null || attachment.kindChanged();
+        // A rename gives the child new leases.
+        this.hasUntrackedDeliveries =
+                lease.token() > 1 || !attachment.formerNames().isEmpty();
+        this.trackedSince = platform.nanoTime();
+    }
+
+    /** Loads the evidence for the tombstones among the records. MUST precede {@link #bypassesFilter}. */
+    void prepare(List<LogRecord> records) {
+        long cursor = cursorState.position();
+        accepted.values().removeIf(position -> position < cursor);
+        declinable.values().removeIf(position -> position < cursor);
+        declined.values().removeIf(position -> position < cursor);
+        Set<Long> erased = records.stream()
+                .filter(record -> record.event().erased())
+                .map(LogRecord::entityNo)
+                .collect(Collectors.toSet());
+        if (isQueue || erased.isEmpty()) {
+            evidence = Map.of();
+            return;
+        }
+        evidence = storeAccess.erasureEvidence().ofChild(attachment, erased);
+        // The cached gates include a checkpoint that is not written yet.
+        gated = cursorState.gates(erased).entrySet().stream()
+                .filter(entry -> entry.getValue().version() > 0)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+        if (hasUntrackedDeliveries && isExternal && storeAccess.source() != RecordSourceKind.HISTORY) {
+            long elapsed = platform.nanoTime() - trackedSince;
+            trackedSinceByDatabase = storeAccess.clock().get().minusNanos(elapsed);
+        }
+    }
+
+    /** Returns whether the child may hold a tombstone's entity. A queue decides later, for each instance. */
+    boolean bypassesFilter(LogRecord tombstone, ChildFilter filter) {
+        long entity = tombstone.entityNo();
+        OfChild known = evidence.get(entity);
+        if (known == null || known.received() || gated.contains(entity) || accepted.containsKey(entity)) {
+            declinable.remove(entity);
+            return true;
+        }
+        // MUST pass the last tombstone after an earlier one: a store that compares versions ignores those that it has.
+        boolean mayHold = known.unrecorded() || declinable.containsKey(entity) || mayBeUntracked(tombstone, known);
+        if (!mayHold || declined.containsKey(entity)) {
+            return false;
+        }
+        List<Filter> filters = filter.declaratives();
+        if (!new ErasedTypeMatcher(tombstone.event(), known.types(), upcasters).couldPass(filters)) {
+            return false;
+        }
+        if (filters.stream().allMatch(Filter::isAnyType)) {
+            declinable.merge(entity, tombstone.position(), Math::max);
+        }
+        return true;
+    }
+
+    private boolean mayBeUntracked(LogRecord tombstone, OfChild known) {
+        return isExternal
+                && hasUntrackedDeliveries
+                && known.attachedBefore()
+                && tombstone.event().version() < known.erasedVersion()
+                && !tombstone.committedAt().isAfter(trackedSinceByDatabase);
+    }
+
+    /** Records that the filter has accepted a record, which the child may receive from now on. */
+    void accepted(LogRecord record) {
+        boolean isPrecaution = record.event().erased() && declinable.containsKey(record.entityNo());
+        if (!isQueue && !isPrecaution && record.position() < Aside.OF_HISTORY) {
+            hasAccepted = true;
+            accepted.merge(record.entityNo(), record.position(), Math::max);
+        }
+    }
+
+    /**
+     * Withdraws a tombstone that the projection does not know, if only the projection can tell that the entity type is
+     * not its own: the tombstone was a precaution, and the filter names no types.
+     *
+     * @return whether the tombstone no longer bypasses the filter
+     */
+    public boolean decline(LogRecord tombstone) {
+        Long last = declinable.remove(tombstone.entityNo());
+        if (last == null || accepted.containsKey(tombstone.entityNo())) {
+            return false;
+        }
+        declined.put(tombstone.entityNo(), last);
+        return true;
+    }
+
+    /** Call when the cursor is reloaded. It may move back, and positions may then hold other records. */
+    public void reset() {
+        hasUntrackedDeliveries |= hasAccepted;
+        trackedSince = platform.nanoTime();
+        declinable.clear();
+        declined.clear();
+    }
+}

@@ -1,0 +1,39 @@
+-- Reads whether a child may hold data of erased entities.
+-- Parameters: 1 attachment · 2 entity numbers (bigint[])
+-- Returns for each entity: its number, the erased event types, whether they are complete, the erased version, whether the child
+--   received it, whether it may have without a record, and whether the attachment is older than the erasure.
+-- Reads: attachment, stream, rebuild (small); cursor, one probe per partition; erasure, entity and erased_type by primary key; gate and
+--   parked_entity, one probe per entity and attachment · Locks: nothing
+-- The children below count because a rebuild gives them events from the history, which did not pass through this child.
+with recursive child as materialized (
+    select a.no, a.child, a.stream, a.target, a.attached_at, a.last_entity, a.needs_rebuild
+      from ${schema}.attachment a where a.no = ?
+), subtree (no, target) as (
+    select c.no, c.target from child c
+    union
+    select a.no, a.target from subtree t join ${schema}.attachment a on a.stream = t.target where a.detached_at is null
+), facts as materialized (
+    select c.attached_at, c.last_entity,
+           array(select t.no from subtree t) as subtree,
+           array(select a.no from ${schema}.attachment a
+                  where a.child = pg_catalog.split_part(c.child, '@', 1) and a.no <> c.no) as serving,
+           (c.needs_rebuild and not exists (select from ${schema}.rebuild b where b.attachment = c.no and b.state = 'FILLING'))
+           or exists (select from ${schema}.rebuild b join subtree t on t.no = b.attachment where b.ended_at is null and t.no <> c.no)
+           or exists (select from ${schema}.stream s
+                       cross join lateral pg_catalog.generate_series(0, s.partitions - 1) p (partition)
+                       cross join lateral (select k.discarded from ${schema}.cursor k
+                                            where k.attachment = c.no and k.partition = p.partition order by k.step desc limit 1) k
+                       where s.no = c.stream and k.discarded > 0) as has_gaps
+      from child c
+)
+select r.entity_no, array(select t.event_type from ${schema}.erased_type t where t.entity_type = e.type), r.types_recorded, r.version,
+       exists (select from pg_catalog.unnest(f.subtree) a (no)
+                where exists (select from ${schema}.gate g where g.attachment = a.no and g.entity_no = r.entity_no offset 0)
+                   or exists (select from ${schema}.parked_entity p where p.attachment = a.no and p.entity_no = r.entity_no offset 0)),
+       f.has_gaps or r.entity_no <= f.last_entity
+           or exists (select from ${schema}.gate g where g.attachment = f.serving[1] and g.entity_no = r.entity_no offset 0),
+       f.attached_at < r.erased_at
+  from facts f
+ cross join pg_catalog.unnest(?::bigint[]) n (entity_no)
+ cross join lateral (select o.* from ${schema}.erasure o where o.entity_no = n.entity_no limit 1) r
+ cross join lateral (select o.type from ${schema}.entity o where o.no = n.entity_no limit 1) e
