@@ -48,7 +48,7 @@ import java.util.stream.Stream;
 @AnalyzeClasses(packages = "dev.fanout", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
 
-    private static final String[] CORE = {"dev.fanout", "dev.fanout.spi", "dev.fanout.internal.."};
+    private static final String[] CORE = {"dev.fanout", "dev.fanout.spi..", "dev.fanout.internal.."};
     private static final Set<String> CLOCKS = Set.of("nanoTime", "currentTimeMillis", "now");
     private static final List<String> TIMES = List.of("java.lang.System", "java.time.");
 
