@@ -1,7 +1,8 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>dev.fanout</groupId>
@@ -10,6 +11,7 @@
   <packaging>pom</packaging>
   <name>fanout</name>
   <description>A transactional outbox for PostgreSQL, with ordered delivery to projections and queues.</description>
+  <url>${release.url}</url>
   <inceptionYear>2026</inceptionYear>
   <licenses>
     <license>
@@ -18,9 +20,20 @@
       <distribution>repo</distribution>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>${release.developer.name}</name>
+      <email>${release.developer.email}</email>
+    </developer>
+  </developers>
+  <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false">
+    <url>${release.scm.url}</url>
+    <connection>${release.scm.connection}</connection>
+  </scm>
 
   <modules>
     <module>fanout-core</module>
+    <module>fanout-core/bom</module>
     <module>fanout-postgres</module>
     <module>fanout-testkit</module>
     <module>fanout-postgres/tests</module>
@@ -48,6 +61,12 @@
     <!-- The published modules set these to false. -->
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <!-- The publisher supplies these, and the profile release requires them. -->
+    <release.url/>
+    <release.scm.url/>
+    <release.scm.connection/>
+    <release.developer.name/>
+    <release.developer.email/>
     <!--
       JDK 17 wants every @param of a record said again at its compact constructor, so what is missing is for
       newer ones to find: the profile doclint-all.
@@ -100,6 +119,7 @@
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
     <plugin.artifact.version>3.7.0</plugin.artifact.version>
+    <plugin.assembly.version>3.8.0</plugin.assembly.version>
     <plugin.clean.version>3.5.0</plugin.clean.version>
     <plugin.compiler.version>3.15.0</plugin.compiler.version>
     <plugin.deploy.version>3.1.4</plugin.deploy.version>
@@ -108,6 +128,7 @@
     <plugin.exec.version>3.6.3</plugin.exec.version>
     <!-- 1.9 needs Maven 3.9 -->
     <plugin.flatten.version>1.7.3</plugin.flatten.version>
+    <plugin.gpg.version>3.2.8</plugin.gpg.version>
     <plugin.install.version>3.1.4</plugin.install.version>
     <plugin.invoker.version>3.9.1</plugin.invoker.version>
     <plugin.japicmp.version>0.27.0</plugin.japicmp.version>
@@ -487,7 +508,7 @@
             <!-- an offline build stays possible -->
             <detectLinks>false</detectLinks>
             <detectJavaApiLink>false</detectJavaApiLink>
-            <excludePackageNames>*.internal:*.internal.*:*.autoconfigure</excludePackageNames>
+            <excludePackageNames>*.internal:*.internal.*:*.autoconfigure:dev.fanout.spi</excludePackageNames>
           </configuration>
           <executions>
             <execution>
@@ -694,6 +715,91 @@
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
               </parameter>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!--
+      With the phase deploy, writes the signed artifacts to target/staging in the layout of a Maven repository. It
+      uploads and installs nothing. .ci/build-release runs it, and then packs and checks the bundle for Maven Central.
+    -->
+    <profile>
+      <id>release</id>
+      <properties>
+        <docs.phase>package</docs.phase>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>release</id>
+                <inherited>false</inherited>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireReleaseVersion>
+                      <message>Maven Central refuses snapshots. Run .ci/build-release VERSION, which sets the version in a copy.</message>
+                    </requireReleaseVersion>
+                    <requireProperty>
+                      <property>release.url</property>
+                      <regex>https?://.+</regex>
+                      <regexMessage>Set -Drelease.url to the project's web address.</regexMessage>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>release.scm.url</property>
+                      <regex>https?://.+</regex>
+                      <regexMessage>Set -Drelease.scm.url to the repository's web address.</regexMessage>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>release.scm.connection</property>
+                      <regex>scm:.+</regex>
+                      <regexMessage>Set -Drelease.scm.connection to scm:git: followed by the clone address.</regexMessage>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>release.developer.name</property>
+                      <regex>.+</regex>
+                      <regexMessage>Set -Drelease.developer.name to the publisher's name.</regexMessage>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>release.developer.email</property>
+                      <regex>.+@.+</regex>
+                      <regexMessage>Set -Drelease.developer.email to the publisher's email address.</regexMessage>
+                    </requireProperty>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>${plugin.gpg.version}</version>
+            <configuration>
+              <skip>${maven.deploy.skip}</skip>
+            </configuration>
+            <executions>
+              <execution>
+                <id>sign</id>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-install-plugin</artifactId>
+            <configuration>
+              <skip>true</skip>
+            </configuration>
+          </plugin>
+          <plugin>
+            <artifactId>maven-deploy-plugin</artifactId>
+            <configuration>
+              <altDeploymentRepository>staging::file://${maven.multiModuleProjectDirectory}/target/staging</altDeploymentRepository>
             </configuration>
           </plugin>
         </plugins>

@@ -11,7 +11,7 @@
   </parent>
   <artifactId>fanout-cli</artifactId>
   <name>fanout-cli</name>
-  <description>The command line for operators.</description>
+  <description>The fanout command line: shows lag and failures, requeues events and starts rebuilds.</description>
 
   <properties>
     <maven.install.skip>false</maven.install.skip>
@@ -119,6 +119,49 @@
                   <resource>META-INF/NOTICE</resource>
                 </transformer>
               </transformers>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- Writes target/fanout.bash, the completion script for the archive. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>completion</id>
+            <phase>package</phase>
+            <goals>
+              <goal>java</goal>
+            </goals>
+            <configuration>
+              <mainClass>picocli.AutoComplete</mainClass>
+              <arguments>
+                <argument>--force</argument>
+                <argument>--name=fanout</argument>
+                <argument>--completionScript=${project.build.directory}/fanout.bash</argument>
+                <argument>dev.fanout.cli.RootCommand</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- Writes target/fanout-cli-VERSION-bin.tar.gz, which is published beside the jar. -->
+      <plugin>
+        <artifactId>maven-assembly-plugin</artifactId>
+        <version>${plugin.assembly.version}</version>
+        <executions>
+          <execution>
+            <id>archive</id>
+            <phase>package</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <descriptors>
+                <descriptor>src/main/assembly/bin.xml</descriptor>
+              </descriptors>
+              <tarLongFileMode>posix</tarLongFileMode>
             </configuration>
           </execution>
         </executions>

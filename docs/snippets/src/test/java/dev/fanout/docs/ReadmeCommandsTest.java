@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -41,9 +42,32 @@ class ReadmeCommandsTest {
         String number = version.group(1).replaceAll("</?version>", "");
         assertThat(Files.readString(ROOT.resolve("README.md"))).containsPattern(starter);
         assertThat(Files.readString(ROOT.resolve("docs/getting-started.md")))
-                .containsPattern(starter)
-                .containsPattern("<artifactId>fanout-postgres</artifactId>\\s*" + Pattern.quote(version.group(1)))
-                .contains("dev.fanout:fanout-spring-boot-starter:" + number, "dev.fanout:fanout-postgres:" + number);
+                .containsPattern("<artifactId>fanout-bom</artifactId>\\s*" + Pattern.quote(version.group(1)))
+                .contains("platform(\"dev.fanout:fanout-bom:" + number + "\")");
+    }
+
+    @Test
+    void the_bom_lists_exactly_the_published_modules() throws IOException {
+        List<String> published = new ArrayList<>();
+        for (String module : elements("module", Files.readString(ROOT.resolve("pom.xml")))) {
+            String pom = Files.readString(ROOT.resolve(module).resolve("pom.xml"));
+            if (elements("maven.deploy.skip", pom).contains("false")) {
+                published.add(elements("artifactId", pom).get(1)); // the first is the parent's
+            }
+        }
+
+        // Both lists include the BOM itself.
+        assertThat(elements("artifactId", Files.readString(ROOT.resolve("fanout-core/bom/pom.xml"))))
+                .filteredOn(artifact -> artifact.startsWith("fanout-") && !artifact.equals("fanout-parent"))
+                .containsExactlyInAnyOrderElementsOf(published);
+    }
+
+    private static List<String> elements(String name, String xml) {
+        return Pattern.compile("<" + Pattern.quote(name) + ">([^<]*)<")
+                .matcher(xml)
+                .results()
+                .map(match -> match.group(1))
+                .toList();
     }
 
     private static List<String> firstBlockUnder(String heading) throws IOException {
