@@ -84,6 +84,7 @@ class ChangedMeanwhileTest extends ShelfScene {
         holdCopy(Outcome.unknown("retired"));
         release.countDown();
         fanout.rebuilds().start("shelf", Option.BESIDE);
+        fanout.rebuilds().forceSwitch("shelf");
 
         assertThat(ended(fanout).parked()).isEqualTo(5);
         change(fanout, "new");

@@ -119,6 +119,25 @@ class ImplementedProjectionTest {
         });
     }
 
+    @FanoutProjection(name = "identified", stream = "orders")
+    static class Identified extends Batches {
+        volatile boolean asked;
+
+        @Override
+        public Optional<String> storeId() {
+            asked = true;
+            return Optional.of("first");
+        }
+    }
+
+    @Test
+    void theEngineAsksABeanForItsStoreIdBeforeItDelivers() {
+        runner(database.dataSource(), Identified.class).run(context -> {
+            assertThat(deliver(context, "order.placed", 1).values()).containsOnly(Applied.APPLIED);
+            assertThat(context.getBean(Identified.class).asked).isTrue();
+        });
+    }
+
     static class Index {
         final Map<EntityRef, Long> versions = new ConcurrentHashMap<>();
 
