@@ -89,6 +89,20 @@ public interface Projection {
         return Optional.empty();
     }
 
+    /**
+     * Returns the faults of the derived store that do not fail a delivery. fanout shows them in the {@linkplain
+     * Status#problems() status} until this method stops returning them, or for five minutes after the child stops.
+     *
+     * <p>fanout calls this on the declared projection about every five seconds, for each partition that this node runs.
+     * It must be thread-safe, and must not block: return the result of an earlier check. A projection that wraps another
+     * must forward this method.
+     *
+     * @return the current problems; by default none
+     */
+    default List<Status.Problem> storeProblems() {
+        return List.of();
+    }
+
     private Outcome outcomeOf(Event event) {
         try {
             return Objects.requireNonNull(apply(event), "apply(event) returned null instead of an outcome");

@@ -13,6 +13,7 @@ import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cluster.RevokedLeaseTracker;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
+import dev.fanout.internal.lag.StoreProblemReporter;
 import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.SanitizingLogger;
@@ -54,7 +55,7 @@ public record RebuildWorkerFactory<T>(
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(RebuildWorkerFactory.class);
 
-    /** Wraps a partition's cursor in a worker that first runs any pending backfill, and checks the derived store's id. */
+    /** Wraps a partition's cursor in a worker that first runs any pending backfill, and checks the derived store. */
     public Worker withBackfill(
             Worker cursor,
             Lease lease,
@@ -62,7 +63,11 @@ public record RebuildWorkerFactory<T>(
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
             Supplier<Layout> layout) {
-        Worker delivery = backfillThenCursor(cursor, lease, child, childRuntime, cursorContext, layout);
+        Worker delivery = StoreProblemReporter.wrap(
+                backfillThenCursor(cursor, lease, child, childRuntime, cursorContext, layout),
+                child.spec().projection(),
+                store.distances(),
+                cursorContext.platform());
         Projection generation = childRuntime.spec().projection();
         if (generation == null || !StoreCheckWorker.identifiesStore(child.spec().projection())) {
             return delivery;

@@ -7,6 +7,7 @@ import dev.fanout.Generations;
 import dev.fanout.Inspectable;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.Status;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.spi.ProjectionAdapter;
 import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
@@ -84,6 +85,11 @@ sealed class BeanProjection implements Projection, TransactionalProjection<Conne
     @Override
     public final Optional<String> storeId() throws Exception {
         return target().instance() instanceof Projection projection ? projection.storeId() : Optional.empty();
+    }
+
+    @Override
+    public final List<Status.Problem> storeProblems() {
+        return target().instance() instanceof Projection projection ? projection.storeProblems() : List.of();
     }
 
     @Override

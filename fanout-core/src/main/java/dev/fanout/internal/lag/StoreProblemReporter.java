@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.lag;
+
+import dev.fanout.Projection;
+import dev.fanout.Status.Problem;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.spi.Distances;
+import dev.fanout.spi.Platform;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies {@link Projection#storeProblems()} to the status, between the steps of a partition's worker.
+ *
+ * <p>Every partition does this, because each node's projection knows only the faults that it has met. A report expires
+ * unless it is repeated, so it ends with the last node that has the problem.
+ */
+public final class StoreProblemReporter implements Worker {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(StoreProblemReporter.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
+    private static final Duration RENEWAL = Duration.ofMinutes(1);
+    private static final Duration VALIDITY = Duration.ofMinutes(5);
+
+    private final Worker delivery;
+    private final Projection projection;
+    private final Distances distances;
+    private final Platform platform;
+
+    private Set<Problem> reported = Set.of();
+    private long checkAt;
+    private long renewAt;
+    private boolean failing;
+
+    private StoreProblemReporter(Worker delivery, Projection projection, Distances distances, Platform platform) {
+        this.delivery = delivery;
+        this.projection = projection;
+        this.distances = distances;
+        this.platform = platform;
+        checkAt = platform.nanoTime();
+        renewAt = checkAt;
+    }
+
+    /** Wraps the worker of a partition, if the child's declared projection overrides the method. */
+    public static Worker wrap(Worker delivery, @Nullable Projection declared, Distances distances, Platform platform) {
+        return declared != null && hasProblems(declared)
+                ? new StoreProblemReporter(delivery, declared, distances, platform)
+                : delivery;
+    }
+
+    private static boolean hasProblems(Projection declared) {
+        try {
+            return declared.getClass().getMethod("storeProblems").getDeclaringClass() != Projection.class;
+        } catch (NoSuchMethodException | LinkageError unknown) {
+            return true;
+        }
+    }
+
+    @Override
+    public NextStep step() throws Exception {
+        if (platform.nanoTime() - checkAt >= 0) {
+            checkAt = platform.nanoTime() + INTERVAL.toNanos();
+            report(read());
+        }
+        NextStep next = delivery.step();
+        return next.orSooner(new NextStep(Math.max(0, checkAt - platform.nanoTime()), true));
+    }
+
+    private Set<Problem> read() {
+        try {
+            Set<Problem> problems = new LinkedHashSet<>(List.copyOf(projection.storeProblems()));
+            failing = false;
+            return problems;
+        } catch (Throwable failure) {
+            if (!failing) {
+                LOG.warn("{} cannot read the problems of its store", name(), failure);
+            }
+            failing = true;
+            return reported;
+        }
+    }
+
+    private void report(Set<Problem> problems) {
+        boolean renew = platform.nanoTime() - renewAt >= 0;
+        // Resolve first: a changed problem has the kind and subject of the one that it replaces.
+        for (Problem problem : reported) {
+            if (!problems.contains(problem)) {
+                distances.resolve(problem.kind(), problem.subject());
+            }
+        }
+        for (Problem problem : problems) {
+            if (renew || !reported.contains(problem)) {
+                distances.report(problem, VALIDITY);
+            }
+        }
+        reported = problems;
+        if (renew) {
+            renewAt = platform.nanoTime() + RENEWAL.toNanos();
+        }
+    }
+
+    @Override
+    public Duration pause(Duration backoff) {
+        return delivery.pause(backoff);
+    }
+
+    @Override
+    public void finish() {
+        delivery.finish();
+    }
+
+    @Override
+    public String name() {
+        return delivery.name();
+    }
+}
