@@ -8,8 +8,10 @@ import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -38,6 +40,8 @@ public final class KafkaProjectionRunner implements AutoCloseable {
 
     private final String group;
     private final Map<String, Object> config;
+    private final boolean skipsDebezium;
+    private final Duration brokerTimeout;
     private final List<String> topics;
     private final Callable<Projection> projection;
     private final Function<ConsumerRecord<byte[], byte[]>, Event> decoder;
@@ -50,6 +54,8 @@ public final class KafkaProjectionRunner implements AutoCloseable {
     private KafkaProjectionRunner(Builder builder, Projection declared) {
         group = builder.group;
         config = builder.config;
+        skipsDebezium = builder.skipsDebezium;
+        brokerTimeout = builder.brokerTimeout;
         topics = builder.topics;
         projection = builder.generation == 0 ? () -> declared : new OpenedGeneration(declared, builder.generation);
         Codec codec = builder.codec == null ? Codec.defaultCodec() : builder.codec;
@@ -62,7 +68,8 @@ public final class KafkaProjectionRunner implements AutoCloseable {
      * Creates a builder. The runner creates and closes its own Kafka clients.
      *
      * @param config Kafka consumer properties, at least {@code bootstrap.servers}. The runner replaces the group id and
-     *     the deserializers. The dead-letter producer uses the connection and producer properties in this map
+     *     the deserializers, reads only committed records, and never creates a topic.
+     *     The dead-letter producer uses the connection and producer properties in this map
      * @param group the consumer group; use one for each derived store
      * @return the builder
      * @throws IllegalArgumentException if a property could lose events: {@code enable.auto.commit=true}, or an {@code
@@ -87,10 +94,14 @@ public final class KafkaProjectionRunner implements AutoCloseable {
         }
         DeadLetters deadLetters = deadLetterTopic == null ? null : DeadLetters.open(config, group, deadLetterTopic);
         try {
+            // The loop resets offsets itself, because the client would skip deleted records without an error.
+            Map<String, Object> withoutReset = new HashMap<>(config);
+            boolean resets = "earliest".equals(withoutReset.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none"));
             loop = PollLoop.start(
-                    () -> new KafkaConsumer<>(config),
-                    topics,
-                    new PartitionWorker.Context(group, projection, decoder, settings, deadLetters));
+                    () -> new KafkaConsumer<>(withoutReset),
+                    new PollLoop.Source(topics, resets, brokerTimeout.multipliedBy(3)),
+                    new BrokerMonitor(config, group, topics, brokerTimeout),
+                    new PartitionWorker.Context(group, projection, decoder, settings, deadLetters, skipsDebezium));
         } catch (RuntimeException e) {
             if (deadLetters != null) {
                 deadLetters.close();
@@ -100,10 +111,12 @@ public final class KafkaProjectionRunner implements AutoCloseable {
     }
 
     /**
-     * Describes what keeps this process from making progress, for a health check. The Kafka client retries an
-     * unreachable broker without reporting it, so monitor the group's lag too.
+     * Describes what keeps this process from making progress, for a health check: a blocked partition, a missing or
+     * refused topic, an unreachable broker, a group that cannot be joined, an open transaction, or a failing consumer.
+     * The runner checks the brokers every 5 seconds, and waits 10 seconds for their answer. Records that Kafka deleted
+     * before the group read them stay in the list until the runner is closed.
      *
-     * @return one line for each blocked partition, and one if the consumer is failing or not running; otherwise empty
+     * @return one line for each problem, or one if the runner is not running; otherwise empty
      */
     public List<String> problems() {
         PollLoop running = loop;
@@ -141,8 +154,10 @@ public final class KafkaProjectionRunner implements AutoCloseable {
         config.put(ConsumerConfig.GROUP_ID_CONFIG, group);
         config.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
         config.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
-        config.putIfAbsent(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
-        config.putIfAbsent(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+        // Not refused: Spring Boot's map has read_uncommitted even if the application has set nothing.
+        config.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
+        // A mistyped topic would be created, and then look like an idle one.
+        config.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
         // A resumed partition waits for the running fetch of the idle partitions on the same broker.
         config.putIfAbsent(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 100);
         return config;
@@ -151,7 +166,9 @@ public final class KafkaProjectionRunner implements AutoCloseable {
     /** The first allowed value is the default. */
     private static void requireOneOf(Map<String, Object> config, String key, String harm, String... allowed) {
         Object value = config.computeIfAbsent(key, absent -> allowed[0]);
-        if (List.of(allowed).stream().noneMatch(value.toString().strip()::equalsIgnoreCase)) {
+        String normalized = value.toString().strip().toLowerCase(Locale.ROOT);
+        config.put(key, normalized);
+        if (!List.of(allowed).contains(normalized)) {
             throw new IllegalArgumentException(
                     key + "=" + value + " can lose events, because it " + harm + ": remove it, or use " + allowed[0]);
         }
@@ -204,6 +221,8 @@ public final class KafkaProjectionRunner implements AutoCloseable {
         private @Nullable Codec codec;
         private Settings settings = Settings.defaults();
         private @Nullable String deadLetterTopic;
+        private boolean skipsDebezium;
+        private Duration brokerTimeout = Duration.ofSeconds(10);
 
         private Builder(Map<String, Object> config, String group) {
             this.config = config;
@@ -263,6 +282,24 @@ public final class KafkaProjectionRunner implements AutoCloseable {
          */
         public Builder deadLetterTopic(String name) {
             deadLetterTopic = notBlank(name, "dead-letter topic");
+            return this;
+        }
+
+        /**
+         * Skips the records that Debezium's outbox router wrote before a cut-over. They have the header {@code id} and
+         * no version, so the runner cannot apply them. Use this only if the store already holds their effects. The
+         * runner logs the first skipped record of each partition. Other foreign records still block their partition.
+         *
+         * @return this builder
+         */
+        public Builder skipDebeziumRecords() {
+            skipsDebezium = true;
+            return this;
+        }
+
+        /** Shortens the checks behind {@link #problems()}, for tests. */
+        Builder brokerTimeout(Duration value) {
+            brokerTimeout = value;
             return this;
         }
 

@@ -64,6 +64,7 @@ public final class KafkaRecords {
      * @throws CodecException if {@link KafkaSink} did not write the record
      */
     public static EntityRef entity(Headers headers) {
+        refuseDebezium(headers);
         String tenant = required(headers, HeaderNames.TENANT, EntityRef::checkTenant);
         String type = required(headers, HeaderNames.ENTITY_TYPE, Function.identity());
         return required(headers, HeaderNames.SUBJECT, id -> new EntityRef(tenant, type, id));
@@ -77,11 +78,19 @@ public final class KafkaRecords {
      * @throws CodecException if {@link KafkaSink} did not write the record
      */
     public static long gateVersion(Headers headers) {
+        refuseDebezium(headers);
         long gateVersion = required(headers, HeaderNames.GATE_VERSION, Long::valueOf);
         if (gateVersion <= 0) {
             throw foreign("an invalid", HeaderNames.GATE_VERSION, null);
         }
         return gateVersion;
+    }
+
+    /** Whether a record has the header of Debezium's outbox router, and none of those that only the sink writes. */
+    static boolean isFromDebezium(Headers headers) {
+        return headers.lastHeader(HeaderNames.DEBEZIUM_ID) != null
+                && headers.lastHeader(HeaderNames.GATE_VERSION) == null
+                && headers.lastHeader(HeaderNames.VERSION) == null;
     }
 
     /** Returns the key of the default layout, which differs for any two entities. */
@@ -142,6 +151,16 @@ public final class KafkaRecords {
             return parser.apply(text);
         } catch (IllegalArgumentException | DateTimeParseException invalid) {
             throw foreign("an invalid", name, invalid);
+        }
+    }
+
+    private static void refuseDebezium(Headers headers) {
+        if (isFromDebezium(headers)) {
+            throw new CodecException(
+                    "the record has Debezium's header id and no version, so KafkaSink did not write it: once your"
+                            + " store holds the effects of Debezium's records, set skipDebeziumRecords() on the runner"
+                            + " or the gate",
+                    null);
         }
     }
 

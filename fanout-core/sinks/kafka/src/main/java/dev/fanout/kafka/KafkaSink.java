@@ -6,6 +6,7 @@ import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.Status;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
@@ -13,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.KafkaException;
@@ -31,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * Event#gateVersion()}. {@link KafkaRecords} restores the events.
  *
  * <p>A record that is too large parks its entity. An unreachable broker, a missing topic and refused credentials are
- * outages, which park nothing.
+ * outages, which park nothing. If the topic's name has placeholders, however, a topic that is missing or refused parks
+ * its entities, so that the other topics continue.
  *
  * <p>Thread-safe. Close the sink after the engine.
  */
@@ -40,30 +44,47 @@ public final class KafkaSink implements Projection, AutoCloseable {
     /** How the Debezium layout writes a key or a value. */
     public enum Encoding {
         /**
-         * The text itself. Kafka Connect writes this with {@code StringConverter}, and for values also with {@code
-         * JsonConverter} and {@code table.expand.json.payload=true}.
+         * The text itself, and a null value for a null payload. Kafka Connect writes this with {@code StringConverter}.
          */
         PLAIN,
         /**
          * The text as a quoted JSON string. Kafka Connect writes this with {@code JsonConverter} and {@code
          * schemas.enable=false}.
          */
-        JSON_STRING
+        JSON_STRING,
+        /**
+         * For values only: the JSON without members that are null or an empty array. Kafka Connect writes this with {@code JsonConverter},
+         * {@code schemas.enable=false} and {@code table.expand.json.payload=true}. {@link KafkaRecords} cannot restore
+         * the omitted members.
+         */
+        EXPANDED_JSON
     }
+
+    /** How long a topic must be missing or refused before its entities are parked. Brokers may be creating it. */
+    private static final Duration TOPIC_GRACE = Duration.ofSeconds(3);
 
     private final Map<String, Object> settings;
     private final RecordLayout layout;
     private final Duration timeout;
     private final Function<Map<String, Object>, Producer<byte[], byte[]>> producers;
+    private final TopicProbe probe;
+    private final CompactionMonitor compaction;
 
     private @Nullable OrderedProducer producer;
     private boolean closed;
 
-    private KafkaSink(Builder builder, Function<Map<String, Object>, Producer<byte[], byte[]>> producers) {
-        this.settings = ProducerSettings.complete(builder.settings, OrderedProducer.maxBlock(builder.timeout));
+    private KafkaSink(
+            Builder builder,
+            Function<Map<String, Object>, Producer<byte[], byte[]>> producers,
+            Function<Map<String, Object>, Consumer<byte[], byte[]>> consumers) {
         this.layout = builder.layout();
+        this.settings =
+                ProducerSettings.complete(builder.settings, OrderedProducer.maxBlock(builder.timeout), layout.sample());
         this.timeout = builder.timeout;
         this.producers = producers;
+        Map<String, Object> probeSettings = ConnectionSettings.consumer(settings, true);
+        this.probe = new TopicProbe(() -> consumers.apply(probeSettings), TOPIC_GRACE);
+        this.compaction = new CompactionMonitor(settings);
     }
 
     /**
@@ -100,6 +121,21 @@ public final class KafkaSink implements Projection, AutoCloseable {
     @Override
     public void reset() {}
 
+    /**
+     * Returns the faults that do not stop delivery: one problem of the kind {@code kafka_partitions_added} for each
+     * compacted topic whose keys have moved to other partitions. The sink checks a topic in the background, every
+     * ten minutes and when the number of partitions changes. With placeholders, it starts at the topic's first write.
+     *
+     * @return the problems, with the topic as their subject
+     */
+    @Override
+    public List<Status.Problem> storeProblems() {
+        if (!layout.hasPlaceholders()) {
+            compaction.watch(layout.topic());
+        }
+        return compaction.problems();
+    }
+
     /** Closes the producer. Calls that are still running fail, and the engine delivers their events again. */
     @Override
     public synchronized void close() {
@@ -107,6 +143,8 @@ public final class KafkaSink implements Projection, AutoCloseable {
         if (producer != null) {
             producer.abort(new IllegalStateException("the sink is closed"));
         }
+        compaction.close();
+        probe.close();
     }
 
     /** Connects on first use, so that an application can start while the brokers' names do not resolve. */
@@ -116,7 +154,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
         }
         if (producer == null || producer.isAborted()) {
             try {
-                producer = new OrderedProducer(producers.apply(settings), layout, timeout);
+                producer = new OrderedProducer(producers.apply(settings), layout, timeout, probe, compaction);
             } catch (KafkaException failure) {
                 Throwable reason = Objects.requireNonNullElse(failure.getCause(), failure);
                 throw new OutageException(
@@ -189,8 +227,13 @@ public final class KafkaSink implements Projection, AutoCloseable {
          * @param key the encoding of the connector's {@code key.converter}
          * @param value the encoding of the connector's {@code value.converter}
          * @return this builder
+         * @throws IllegalArgumentException if the key's encoding is {@link Encoding#EXPANDED_JSON}
          */
         public Builder debezium(Encoding key, Encoding value) {
+            if (key == Encoding.EXPANDED_JSON) {
+                throw new IllegalArgumentException(
+                        "EXPANDED_JSON applies to values only: use JSON_STRING for a key that JsonConverter writes");
+            }
             debeziumKey = Objects.requireNonNull(key, "key");
             valueEncoding = Objects.requireNonNull(value, "value");
             return this;
@@ -198,9 +241,10 @@ public final class KafkaSink implements Projection, AutoCloseable {
 
         /**
          * Sets whether a tombstone without a payload has a null value, with which compaction removes its key. Otherwise
-         * the value is the JSON text {@code null}.
+         * the value is the JSON text {@code null}. In the Debezium layout, this applies to every event without a payload,
+         * as {@code route.tombstone.on.empty.payload} does.
          *
-         * @param enabled by default true, and false in the Debezium layout
+         * @param enabled by default true; in the Debezium layout, true only for {@link Encoding#PLAIN} values
          * @return this builder
          */
         public Builder nullTombstones(boolean enabled) {
@@ -225,7 +269,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
         }
 
         /**
-         * Creates the sink. It connects when it receives its first event.
+         * Creates the sink. It connects on first use.
          *
          * @return the sink
          * @throws IllegalArgumentException if a producer setting is invalid, or could lose or reorder records
@@ -235,11 +279,17 @@ public final class KafkaSink implements Projection, AutoCloseable {
         }
 
         KafkaSink build(Function<Map<String, Object>, Producer<byte[], byte[]>> producers) {
-            return new KafkaSink(this, producers);
+            return build(producers, KafkaConsumer::new);
+        }
+
+        KafkaSink build(
+                Function<Map<String, Object>, Producer<byte[], byte[]>> producers,
+                Function<Map<String, Object>, Consumer<byte[], byte[]>> consumers) {
+            return new KafkaSink(this, producers, consumers);
         }
 
         RecordLayout layout() {
-            boolean nulls = nullValues == null ? debeziumKey == null : nullValues;
+            boolean nulls = nullValues == null ? valueEncoding == Encoding.PLAIN : nullValues;
             return new RecordLayout(topic, source, debeziumKey, valueEncoding, nulls, typeHeader);
         }
     }

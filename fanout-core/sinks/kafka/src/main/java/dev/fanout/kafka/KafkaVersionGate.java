@@ -42,11 +42,23 @@ public final class KafkaVersionGate<V> implements FixedKeyProcessorSupplier<byte
 
     private final StoreBuilder<KeyValueStore<String, byte[]>> store;
     private final Function<ConsumerRecord<byte[], byte[]>, V> output;
+    private final boolean skipsDebezium;
 
     private KafkaVersionGate(KeyValueBytesStoreSupplier store, Function<ConsumerRecord<byte[], byte[]>, V> output) {
-        this.store = Stores.keyValueStoreBuilder(store, Serdes.String(), Serdes.ByteArray())
-                .withCachingEnabled();
+        this(
+                Stores.keyValueStoreBuilder(store, Serdes.String(), Serdes.ByteArray())
+                        .withCachingEnabled(),
+                output,
+                false);
+    }
+
+    private KafkaVersionGate(
+            StoreBuilder<KeyValueStore<String, byte[]>> store,
+            Function<ConsumerRecord<byte[], byte[]>, V> output,
+            boolean skipsDebezium) {
+        this.store = store;
         this.output = output;
+        this.skipsDebezium = skipsDebezium;
     }
 
     /**
@@ -79,6 +91,16 @@ public final class KafkaVersionGate<V> implements FixedKeyProcessorSupplier<byte
      */
     public static KafkaVersionGate<byte[]> records(KeyValueBytesStoreSupplier store) {
         return new KafkaVersionGate<>(store, ConsumerRecord::value);
+    }
+
+    /**
+     * Returns a gate that drops the records that Debezium's outbox router wrote before a cut-over, instead of throwing.
+     * They have the header {@code id} and no version.
+     *
+     * @return a gate to use instead of this one
+     */
+    public KafkaVersionGate<V> skipDebeziumRecords() {
+        return new KafkaVersionGate<>(store, output, true);
     }
 
     @Override
@@ -127,6 +149,9 @@ public final class KafkaVersionGate<V> implements FixedKeyProcessorSupplier<byte
 
         @Override
         public void process(FixedKeyRecord<byte[], byte[]> record) {
+            if (skipsDebezium && KafkaRecords.isFromDebezium(record.headers())) {
+                return;
+            }
             ConsumerRecord<byte[], byte[]> source = source(record);
             String key = KafkaRecords.key(KafkaRecords.entity(record.headers()));
             Gate arriving = new Gate(KafkaRecords.gateVersion(record.headers()), source.offset(), source.topic());

@@ -6,9 +6,11 @@ import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -17,15 +19,17 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RecordBatchTooLargeException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
-import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends batches through one producer so that no record overtakes a failed one. Thread-safe.
@@ -40,22 +44,37 @@ import org.jspecify.annotations.Nullable;
  *       calls then report an outage, and the sink creates a new producer. This also replaces a producer that is in a
  *       fatal state.
  * </ul>
+ *
+ * <p>If the topic's name has placeholders, a fault of one topic parks the entity, so that the other topics continue.
  */
 final class OrderedProducer {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaSink.class);
 
     /** Larger records are always awaited: the broker limits the compressed size, which the sink cannot see. */
     private static final int MAX_TRUSTED_BYTES = 256 * 1024;
 
+    private static final Duration PROBE_INTERVAL = Duration.ofMillis(200);
+
     private final Producer<byte[], byte[]> producer;
     private final RecordLayout layout;
     private final Duration timeout;
+    private final TopicProbe probe;
+    private final CompactionMonitor compaction;
     private final Map<String, Integer> largestAccepted = new ConcurrentHashMap<>();
     private final AtomicReference<@Nullable Throwable> abortCause = new AtomicReference<>();
 
-    OrderedProducer(Producer<byte[], byte[]> producer, RecordLayout layout, Duration timeout) {
+    OrderedProducer(
+            Producer<byte[], byte[]> producer,
+            RecordLayout layout,
+            Duration timeout,
+            TopicProbe probe,
+            CompactionMonitor compaction) {
         this.producer = producer;
         this.layout = layout;
         this.timeout = timeout;
+        this.probe = probe;
+        this.compaction = compaction;
     }
 
     /** A send may block for half of the timeout, so a call starts sends only during the other half. */
@@ -68,13 +87,20 @@ final class OrderedProducer {
         long deadline = System.nanoTime() + timeout.toNanos();
         try {
             List<Outcome> outcomes = new ArrayList<>(batch.size());
+            Set<String> topics = new HashSet<>();
             for (Send send : sendAll(batch, deadline)) {
                 Outcome outcome = await(send, deadline);
                 outcomes.add(outcome);
                 if (!outcome.acknowledged()) {
+                    if (outcome instanceof Outcome.Failed) {
+                        // The topic may have been deleted or closed to this producer, so probe it again.
+                        largestAccepted.remove(send.topic());
+                    }
                     return outcomes;
                 }
+                topics.add(send.topic());
             }
+            topics.forEach(this::observePartitions);
             if (outcomes.size() < batch.size()) {
                 // The time ran out. Without an outcome, the engine would count a failure against the next event.
                 outcomes.add(Outcome.retry(Duration.ZERO));
@@ -103,6 +129,13 @@ final class OrderedProducer {
         for (Event event : batch) {
             ProducerRecord<byte[], byte[]> record = layout.encode(event);
             int size = sizeOf(record);
+            if (layout.hasPlaceholders() && !largestAccepted.containsKey(record.topic())) {
+                Outcome refusal = checkTopic(record.topic(), batch, lastStart);
+                if (refusal != null) {
+                    sends.add(new Send(record.topic(), CompletableFuture.completedFuture(refusal)));
+                    break;
+                }
+            }
             boolean awaited = size > largestAccepted.getOrDefault(record.topic(), 0);
             Send send = new Send(record.topic(), new CompletableFuture<>());
             sends.add(send);
@@ -120,16 +153,55 @@ final class OrderedProducer {
         return sends;
     }
 
+    /** Returns null if the topic is usable, and otherwise the outcome of its events. */
+    private @Nullable Outcome checkTopic(String topic, List<Event> batch, long deadline) throws InterruptedException {
+        if (!RecordLayout.isValidTopic(topic)) {
+            return Outcome.park("the topic " + layout.topic() + " has no valid name for this entity ("
+                    + RecordLayout.TOPIC_RULE + "): publish to a fixed topic, then requeue");
+        }
+        try {
+            boolean known = probe.wasFaulty(topic);
+            TopicProbe.Fault fault = probe.probe(topic, deadline);
+            if (fault == null) {
+                return null;
+            }
+            if (!known) {
+                probeOtherTopics(batch, deadline);
+            }
+            return fault.confirmed() ? topicFault(topic, fault.cause()) : Outcome.retry(PROBE_INTERVAL);
+        } catch (InterruptException interrupted) {
+            Thread.interrupted();
+            throw (InterruptedException) new InterruptedException().initCause(interrupted);
+        } catch (KafkaException failure) {
+            return outage(topic, failure);
+        }
+    }
+
+    /** Starts the grace periods of all of the batch's faulty topics together, so that they do not add up. */
+    private void probeOtherTopics(List<Event> batch, long deadline) throws InterruptedException {
+        Set<String> seen = new HashSet<>(largestAccepted.keySet());
+        for (Event event : batch) {
+            String topic = RecordLayout.topicOf(layout.topic(), event.entity());
+            if (seen.add(topic) && RecordLayout.isValidTopic(topic) && !probe.wasFaulty(topic)) {
+                probe.probe(topic, deadline);
+            }
+        }
+    }
+
+    /** The producer has just written to the topic, so it answers from its cache. */
+    private void observePartitions(String topic) {
+        try {
+            compaction.observe(topic, producer.partitionsFor(topic).size());
+        } catch (KafkaException | IllegalStateException unavailable) {
+            LOG.debug("The partitions of {} are unknown until the next batch", topic, unavailable);
+        }
+    }
+
     @SuppressWarnings("FutureReturnValueIgnored") // The callback receives the result.
     private void start(
             ProducerRecord<byte[], byte[]> record, int size, boolean awaited, CompletableFuture<Outcome> result)
             throws InterruptedException {
         String topic = record.topic();
-        if (awaited && !RecordLayout.isValidTopic(topic)) {
-            result.complete(Outcome.park("the topic " + layout.topic() + " has no valid name for this entity ("
-                    + RecordLayout.TOPIC_RULE + "): publish to a fixed topic, then requeue"));
-            return;
-        }
         Thread caller = Thread.currentThread();
         try {
             producer.send(record, (metadata, failure) -> {
@@ -141,12 +213,18 @@ final class OrderedProducer {
                 boolean queued = !caller.equals(Thread.currentThread());
                 boolean tooLarge =
                         failure instanceof RecordTooLargeException || failure instanceof RecordBatchTooLargeException;
-                boolean refusedAlone = awaited && (tooLarge || failure instanceof TopicAuthorizationException);
+                boolean refusedAlone = awaited && (tooLarge || TopicProbe.isTopicFault(failure));
                 if (queued && !refusedAlone) {
                     // Abort here, on the producer's I/O thread, before that thread sends the next records.
                     abort(failure);
                 }
-                result.complete(tooLarge ? tooLarge(topic, size, queued) : outage(topic, failure));
+                if (tooLarge) {
+                    result.complete(tooLarge(topic, size, queued));
+                } else if (refusedAlone && layout.hasPlaceholders()) {
+                    result.complete(topicFault(topic, failure));
+                } else {
+                    result.complete(outage(topic, failure));
+                }
             });
         } catch (InterruptException interrupted) {
             Thread.interrupted(); // The client has set the flag again, which would make close fail.
@@ -174,6 +252,11 @@ final class OrderedProducer {
                 + ": raise " + limit + " and requeue, or discard the event");
     }
 
+    private static Outcome topicFault(String topic, Throwable cause) {
+        return Outcome.park("cannot publish to the Kafka topic " + topic + " (" + cause.getMessage() + "): "
+                + remedy(cause) + ", then requeue");
+    }
+
     private Outcome outage(String topic, Throwable failure) {
         Throwable cause = Objects.requireNonNullElse(abortCause.get(), failure);
         String reason = Objects.requireNonNullElse(cause.getMessage(), cause.toString());
@@ -189,6 +272,8 @@ final class OrderedProducer {
                 return "allow the producer to write to the topic";
             } else if (cause instanceof UnknownTopicOrPartitionException) {
                 return "create the topic";
+            } else if (TopicProbe.isTopicFault(cause)) {
+                return "correct the topic's name or settings";
             }
         }
         return "check that the brokers are reachable, and that the topic exists and has enough in-sync replicas";

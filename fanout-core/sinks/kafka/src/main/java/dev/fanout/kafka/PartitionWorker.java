@@ -46,7 +46,8 @@ final class PartitionWorker {
             Callable<Projection> projection,
             Function<ConsumerRecord<byte[], byte[]>, Event> decoder,
             Settings settings,
-            @Nullable DeadLetters deadLetters) {
+            @Nullable DeadLetters deadLetters,
+            boolean skipsDebezium) {
 
         Duration backoff(int failures) {
             Duration doubled = settings.retryBackoff().multipliedBy(1L << Math.min(Math.max(failures - 1, 0), 30));
@@ -85,6 +86,7 @@ final class PartitionWorker {
 
     private int batchLimit;
     private String loggedState = "";
+    private boolean loggedSkip;
     private volatile @Nullable OffsetAndMetadata finished;
     private volatile @Nullable String problem;
 
@@ -203,7 +205,9 @@ final class PartitionWorker {
             try {
                 events.add(context.decoder().apply(entry.record));
             } catch (RuntimeException undecodable) {
-                if (events.isEmpty()) {
+                if (events.isEmpty() && isSkipped(entry)) {
+                    return skip(batch);
+                } else if (events.isEmpty()) {
                     return reject(entry, "the record cannot be decoded", undecodable);
                 }
                 break;
@@ -226,6 +230,20 @@ final class PartitionWorker {
             batch.get(i).done = true;
         }
         batchLimit = (int) Math.min(settings.slabRecords(), 2L * batchLimit);
+        return Duration.ZERO;
+    }
+
+    private boolean isSkipped(Entry entry) {
+        return context.skipsDebezium() && KafkaRecords.isFromDebezium(entry.record.headers());
+    }
+
+    /** Skips the Debezium records at the start of the batch. */
+    private Duration skip(List<Entry> batch) {
+        if (!loggedSkip) {
+            loggedSkip = true;
+            LOG.info("Group {} skips Debezium's records, starting at {}", context.group(), position(batch.get(0)));
+        }
+        batch.stream().takeWhile(this::isSkipped).forEach(entry -> entry.done = true);
         return Duration.ZERO;
     }
 

@@ -6,8 +6,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +18,9 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
@@ -41,25 +46,40 @@ final class PollLoop implements ConsumerRebalanceListener {
     private static final Duration CALL_GRACE = Duration.ofSeconds(10);
     private static final Duration BROKER_TIMEOUT = Duration.ofSeconds(5);
 
+    /**
+     * What the loop reads.
+     *
+     * @param resets whether a partition without a valid offset starts at its beginning; otherwise the consumer fails
+     * @param joinTimeout how long joining the group may take before it is a problem
+     */
+    record Source(List<String> topics, boolean resets, Duration joinTimeout) {}
+
     private final Supplier<Consumer<byte[], byte[]>> consumers;
-    private final List<String> topics;
+    private final Source source;
+    private final BrokerMonitor monitor;
     private final PartitionWorker.Context context;
     private final Thread thread;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Map<TopicPartition, PartitionWorker> workers = new ConcurrentHashMap<>();
     private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
+    private final Map<TopicPartition, String> losses = new ConcurrentHashMap<>();
 
     private Consumer<byte[], byte[]> consumer;
     private boolean committing;
     private long nextCommitNanos = System.nanoTime();
     private int failures;
+    private volatile long lastMemberNanos = System.nanoTime();
     private volatile @Nullable String consumerProblem;
     private volatile @Nullable String commitProblem;
 
     private PollLoop(
-            Supplier<Consumer<byte[], byte[]>> consumers, List<String> topics, PartitionWorker.Context context) {
+            Supplier<Consumer<byte[], byte[]>> consumers,
+            Source source,
+            BrokerMonitor monitor,
+            PartitionWorker.Context context) {
         this.consumers = consumers;
-        this.topics = topics;
+        this.source = source;
+        this.monitor = monitor;
         this.context = context;
         consumer = consumers.get();
         thread = new Thread(this::run, "fanout-kafka-" + context.group());
@@ -68,14 +88,19 @@ final class PollLoop implements ConsumerRebalanceListener {
 
     /** Creates the first consumer on the calling thread, so that invalid properties fail the caller. */
     static PollLoop start(
-            Supplier<Consumer<byte[], byte[]>> consumers, List<String> topics, PartitionWorker.Context context) {
-        PollLoop loop = new PollLoop(consumers, topics, context);
+            Supplier<Consumer<byte[], byte[]>> consumers,
+            Source source,
+            BrokerMonitor monitor,
+            PartitionWorker.Context context) {
+        PollLoop loop = new PollLoop(consumers, source, monitor, context);
+        monitor.start();
         loop.thread.start();
         return loop;
     }
 
     void stop() {
         stopped.countDown();
+        monitor.stop();
         try {
             thread.join();
         } catch (InterruptedException e) {
@@ -88,6 +113,13 @@ final class PollLoop implements ConsumerRebalanceListener {
         all.add(thread.isAlive() ? consumerProblem : "The consumer thread of group " + context.group() + " has ended");
         all.add(commitProblem);
         workers.values().forEach(worker -> all.add(worker.problem()));
+        all.addAll(monitor.problems());
+        if (all.stream().allMatch(Objects::isNull)
+                && System.nanoTime() - lastMemberNanos > source.joinTimeout().toNanos()) {
+            all.add("The consumer has not been able to join group " + context.group() + ": check for a member that"
+                    + " delays the rebalance, and that the brokers can create and replicate __consumer_offsets");
+        }
+        all.addAll(losses.values());
         List<String> problems = new ArrayList<>();
         for (String problem : all) {
             if (problem != null) {
@@ -119,10 +151,21 @@ final class PollLoop implements ConsumerRebalanceListener {
 
     private void consume() {
         committing = false;
-        consumer.subscribe(topics, this);
+        // One refused topic fails every poll, so leave it out until the monitor finds it readable.
+        Set<String> omitted = new HashSet<>(failures > 0 ? monitor.refusedTopics() : Set.of());
+        if (omitted.containsAll(source.topics())) {
+            omitted.clear();
+        }
+        subscribeWithout(omitted);
         Duration timeout = POLL;
         while (stopped.getCount() > 0) {
-            ConsumerRecords<byte[], byte[]> records = consumer.poll(timeout);
+            if (omitted.retainAll(monitor.refusedTopics())) {
+                subscribeWithout(omitted);
+            }
+            ConsumerRecords<byte[], byte[]> records = poll(timeout);
+            if (consumer.groupMetadata().generationId() > 0) {
+                lastMemberNanos = System.nanoTime();
+            }
             for (TopicPartition partition : records.partitions()) {
                 workers.computeIfAbsent(partition, key -> PartitionWorker.start(key, context))
                         .add(records.records(partition));
@@ -136,6 +179,41 @@ final class PollLoop implements ConsumerRebalanceListener {
             timeout = pauseFullPartitions() ? SHORT_POLL : POLL;
             commitInBackground();
         }
+    }
+
+    private void subscribeWithout(Set<String> omitted) {
+        consumer.subscribe(
+                source.topics().stream()
+                        .filter(topic -> !omitted.contains(topic))
+                        .toList(),
+                this);
+    }
+
+    private ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
+        try {
+            return consumer.poll(timeout);
+        } catch (InvalidOffsetException invalid) {
+            if (!source.resets()) {
+                throw invalid;
+            }
+            if (invalid instanceof OffsetOutOfRangeException outOfRange) {
+                outOfRange.offsetOutOfRangePartitions().forEach(this::reportLoss);
+            }
+            Set<TopicPartition> partitions = new HashSet<>(invalid.partitions());
+            partitions.retainAll(consumer.assignment());
+            if (!partitions.isEmpty()) { // An empty set would rewind every partition.
+                consumer.seekToBeginning(partitions);
+            }
+            return ConsumerRecords.empty();
+        }
+    }
+
+    private void reportLoss(TopicPartition partition, long offset) {
+        String loss = "Group " + context.group() + " may have lost events: topic " + partition.topic() + ", partition "
+                + partition.partition() + " no longer has offset " + offset + ", and the group continues at its oldest"
+                + " record. Rebuild the child that publishes to the topic, then restart this runner";
+        losses.put(partition, loss);
+        LOG.warn("{}", loss);
     }
 
     /** Whether the consumer has joined the group and knows where to read, which shows a recovery on an idle topic. */

@@ -1,11 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.kafka;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.Partitioner;
 import org.apache.kafka.clients.producer.ProducerConfig;
-import org.apache.kafka.clients.producer.RoundRobinPartitioner;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Cluster;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -14,7 +26,9 @@ final class ProducerSettings {
 
     private ProducerSettings() {}
 
-    static Map<String, Object> complete(Map<String, ?> given, Duration maxBlock) {
+    /** The sample has a topic and a key such as the sink writes. */
+    static Map<String, Object> complete(
+            Map<String, ?> given, Duration maxBlock, ProducerRecord<byte[], byte[]> sample) {
         Map<String, Object> settings = new HashMap<>(given);
         settings.putIfAbsent(ProducerConfig.ACKS_CONFIG, "all");
         // With idempotence set explicitly, the client refuses conflicting settings instead of turning it off.
@@ -25,7 +39,7 @@ final class ProducerSettings {
         settings.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
         settings.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
         try {
-            check(new ProducerConfig(settings));
+            check(new ProducerConfig(settings), sample);
         } catch (ConfigException invalid) {
             throw new IllegalArgumentException(
                     "invalid settings for KafkaSink's idempotent producer: " + invalid.getMessage(), invalid);
@@ -33,7 +47,7 @@ final class ProducerSettings {
         return settings;
     }
 
-    private static void check(ProducerConfig config) {
+    private static void check(ProducerConfig config, ProducerRecord<byte[], byte[]> sample) {
         if (config.getList(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG).isEmpty()) {
             throw new IllegalArgumentException("the producer settings name no broker: set bootstrap.servers");
         }
@@ -50,10 +64,40 @@ final class ProducerSettings {
                 config.getBoolean(ProducerConfig.PARTITIONER_IGNORE_KEYS_CONFIG),
                 "partitioner.ignore.keys=true",
                 spread);
-        refuse(
-                RoundRobinPartitioner.class.equals(config.getClass(ProducerConfig.PARTITIONER_CLASS_CONFIG)),
-                "partitioner.class=RoundRobinPartitioner",
-                spread);
+        Class<?> partitioner = config.getClass(ProducerConfig.PARTITIONER_CLASS_CONFIG);
+        if (partitioner != null) {
+            refuse(
+                    isKeyless(partitioner) || spreadsOneKey(config, sample),
+                    "partitioner.class=" + partitioner.getName(),
+                    spread);
+        }
+    }
+
+    /** Compares names, because only the 3.x clients have UniformStickyPartitioner. */
+    private static boolean isKeyless(Class<?> partitioner) {
+        return Stream.<Class<?>>iterate(partitioner, Objects::nonNull, Class::getSuperclass)
+                .map(Class::getSimpleName)
+                .anyMatch(Set.of("RoundRobinPartitioner", "UniformStickyPartitioner")::contains);
+    }
+
+    /** Tries a custom partitioner with one key and different values. */
+    private static boolean spreadsOneKey(ProducerConfig config, ProducerRecord<byte[], byte[]> sample) {
+        Node[] nodes = {new Node(0, "", 0)};
+        List<PartitionInfo> partitions = IntStream.range(0, 12)
+                .mapToObj(number -> new PartitionInfo(sample.topic(), number, nodes[0], nodes, nodes))
+                .toList();
+        Cluster cluster = new Cluster("", List.of(nodes), partitions, Set.of(), Set.of());
+        try (Partitioner partitioner =
+                config.getConfiguredInstance(ProducerConfig.PARTITIONER_CLASS_CONFIG, Partitioner.class)) {
+            Set<Integer> chosen = new HashSet<>();
+            for (int i = 0; i < 1_000; i++) {
+                byte[] value = ("{\"n\":" + i + "}").getBytes(UTF_8);
+                chosen.add(partitioner.partition(sample.topic(), sample.key(), sample.key(), value, value, cluster));
+            }
+            return chosen.size() > 1;
+        } catch (RuntimeException unsuitableSample) {
+            return false; // The partitioner may accept only the application's own keys.
+        }
     }
 
     private static void refuse(boolean present, String setting, String reason) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param source the CloudEvents source
  * @param debeziumKey the key's encoding in the Debezium layout, or null for the default layout
  * @param valueEncoding the value's encoding
- * @param nullValues whether a tombstone without a payload has a null value
+ * @param nullValues whether a tombstone without a payload has a null value; in the Debezium layout, any such event
  * @param typeHeader an additional header for the event type, if any
  */
 record RecordLayout(
@@ -55,20 +55,33 @@ record RecordLayout(
         return !name.isEmpty() && name.length() <= MAX_TOPIC_LENGTH && !name.equals(".") && !name.equals("..");
     }
 
+    boolean hasPlaceholders() {
+        return topic.indexOf('{') >= 0;
+    }
+
     /** Leaves the timestamp to the producer: with the event's time, retention could delete a replay at once. */
     ProducerRecord<byte[], byte[]> encode(Event event) {
         EntityRef entity = event.entity();
-        byte[] key = debeziumKey == null ? KafkaRecords.key(entity).getBytes(UTF_8) : bytes(entity.id(), debeziumKey);
         byte[] value = value(event);
-        return new ProducerRecord<>(topicOf(topic, entity), null, key, value, headers(event, value != null));
+        return new ProducerRecord<>(topicOf(topic, entity), null, key(entity), value, headers(event, value != null));
+    }
+
+    /** Returns a record with the topic and key of an arbitrary entity. */
+    ProducerRecord<byte[], byte[]> sample() {
+        EntityRef entity = EntityRef.of("sample", "1");
+        return new ProducerRecord<>(topicOf(topic, entity), key(entity), new byte[0]);
+    }
+
+    private byte[] key(EntityRef entity) {
+        return debeziumKey == null ? KafkaRecords.key(entity).getBytes(UTF_8) : bytes(entity.id(), debeziumKey);
     }
 
     private byte @Nullable [] value(Event event) {
         String json = event.payload().json();
         if (json.equals("null")) {
-            return event.deleted() && nullValues ? null : json.getBytes(UTF_8);
+            return nullValues && (event.deleted() || debeziumKey != null) ? null : json.getBytes(UTF_8);
         }
-        return bytes(json, valueEncoding);
+        return bytes(valueEncoding == Encoding.EXPANDED_JSON ? ExpandedJson.of(json) : json, valueEncoding);
     }
 
     private List<Header> headers(Event event, boolean hasValue) {

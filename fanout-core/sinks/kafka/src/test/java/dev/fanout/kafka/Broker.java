@@ -30,6 +30,13 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /** A KRaft broker in a JVM of its own, on loopback. It enforces ACLs, and creates no topics automatically. */
@@ -165,6 +172,11 @@ final class Broker implements AutoCloseable {
     String createTopic(String name, int partitions, Map<String, String> settings) {
         join(admin.createTopics(List.of(new NewTopic(name, partitions, (short) 1).configs(settings)))
                 .all());
+        awaitLeaders(name, partitions);
+        return name;
+    }
+
+    void awaitLeaders(String name, int partitions) {
         Map<TopicPartition, OffsetSpec> ends = IntStream.range(0, partitions)
                 .mapToObj(partition -> new TopicPartition(name, partition))
                 .collect(Collectors.toMap(Function.identity(), partition -> OffsetSpec.latest()));
@@ -172,7 +184,31 @@ final class Broker implements AutoCloseable {
                 .pollDelay(Duration.ZERO)
                 .ignoreExceptions()
                 .until(() -> join(admin.listOffsets(ends).all()).size() == partitions);
-        return name;
+    }
+
+    AclBinding deny(String topic, AclOperation operation) {
+        return deny(ResourceType.TOPIC, topic, operation);
+    }
+
+    /** Denies one operation, allows all others, and waits until the broker enforces that. */
+    AclBinding deny(ResourceType type, String name, AclOperation operation) {
+        ResourcePattern resource = new ResourcePattern(type, name, PatternType.LITERAL);
+        AclBinding rest = new AclBinding(
+                resource, new AccessControlEntry("User:*", "*", AclOperation.ALL, AclPermissionType.ALLOW));
+        AclBinding denial =
+                new AclBinding(resource, new AccessControlEntry("User:*", "*", operation, AclPermissionType.DENY));
+        join(admin.createAcls(List.of(rest, denial)).all());
+        await().atMost(PATIENCE).until(() -> isEnforced(denial));
+        return denial;
+    }
+
+    void remove(AclBinding acl) {
+        join(admin.deleteAcls(List.of(acl.toFilter())).all());
+        await().atMost(PATIENCE).until(() -> !isEnforced(acl));
+    }
+
+    private boolean isEnforced(AclBinding acl) {
+        return !join(admin.describeAcls(acl.toFilter()).values()).isEmpty();
     }
 
     /** Reads all that a topic holds, in offset order within each partition. */

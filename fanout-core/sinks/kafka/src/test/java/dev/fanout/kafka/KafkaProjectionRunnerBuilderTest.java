@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import dev.fanout.Outcome;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class KafkaProjectionRunnerBuilderTest {
 
@@ -20,6 +22,28 @@ class KafkaProjectionRunnerBuilderTest {
         assertThat(KafkaProjectionRunner.consumerConfig(Map.of(), "search"))
                 .containsEntry("enable.auto.commit", "false")
                 .containsEntry("auto.offset.reset", "earliest");
+    }
+
+    @Test
+    void properties_that_hide_faults_are_overridden() {
+        Map<String, Object> given = Map.of(
+                "isolation.level", "read_uncommitted",
+                "allow.auto.create.topics", "true",
+                "enable.auto.commit", false,
+                "auto.offset.reset", " EARLIEST");
+
+        assertThat(KafkaProjectionRunner.consumerConfig(given, "search"))
+                .containsEntry("isolation.level", "read_committed")
+                .containsEntry("allow.auto.create.topics", false)
+                .containsEntry("auto.offset.reset", "earliest");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"enable.auto.commit,' TRUE'", "auto.offset.reset,LATEST", "auto.offset.reset,by_duration:PT1H"})
+    void other_spellings_are_refused_too(String key, String value) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> KafkaProjectionRunner.builder(Map.of(key, value), "search"))
+                .withMessageContaining("can lose events");
     }
 
     @Test

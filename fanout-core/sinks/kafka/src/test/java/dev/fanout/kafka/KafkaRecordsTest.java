@@ -132,6 +132,46 @@ class KafkaRecordsTest {
     }
 
     @Test
+    void a_null_payload_has_the_value_that_the_converter_writes() {
+        for (Event event : List.of(event(ORDER, "null", Map.of(), false), Events.tombstone(ORDER, 2))) {
+            KafkaSink.Builder string = builder().debezium(Encoding.PLAIN, Encoding.PLAIN);
+            KafkaSink.Builder expanded = builder().debezium(Encoding.PLAIN, Encoding.EXPANDED_JSON);
+
+            assertThat(record(string, event).value()).isNull();
+            assertThat(KafkaRecords.decode(record(string, event))).isEqualTo(event);
+            assertThat(record(expanded, event).value()).asString(UTF_8).isEqualTo("null");
+            assertThat(record(expanded.nullTombstones(true), event).value()).isNull();
+            // Earlier releases wrote this record by default.
+            ConsumerRecord<byte[], byte[]> text = record(string.nullTombstones(false), event);
+            assertThat(text.value()).asString(UTF_8).isEqualTo("null");
+            assertThat(KafkaRecords.decode(text)).isEqualTo(event);
+        }
+    }
+
+    /** Except in the last two cases, Debezium 3.7.1 with JsonConverter writes the same members and values. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {"a": null, "b": 1}                                   | {"b":1}
+            {"a": {"x": null}, "b": {}}                           | {"a":{},"b":{}}
+            {"a": [], "b": [1, null]}                             | {"b":[1,null]}
+            {"a": [{"x": null, "y": 1}]}                          | {"a":[{"y":1}]}
+            {"a": [{"x": null, "y": 1}, {"x": 2, "y": null}]}     | {"a":[{"y":1,"x":null},{"y":null,"x":2}]}
+            {"a": [{"x": 1}, {"y": 2}]}                           | {"a":[{"x":1,"y":null},{"x":null,"y":2}]}
+            {"a": [[{"x": null, "y": 1}]]}                        | {"a":[[{"y":1}]]}
+            {"a": [{"x": []}, {"x": [1]}]}                        | {"a":[{"x":[]},{"x":[1]}]}
+            {"a": [{"n": {"x": null}}, {"n": {"x": 1}}]}          | {"a":[{"n":{"x":null}},{"n":{"x":1}}]}
+            {"a": "null", "b\\"": ": null, }\\\\", "c": 10.50} | {"a":"null","b\\"":": null, }\\\\","c":10.50}
+            -12                                                   | -12
+            """)
+    void expanded_json_omits_members_without_a_type(String payload, String value) {
+        KafkaSink.Builder expanded = builder().debezium(Encoding.PLAIN, Encoding.EXPANDED_JSON);
+        ConsumerRecord<byte[], byte[]> record = record(expanded, event(ORDER, payload, Map.of(), false));
+
+        assertThat(record.value()).asString(UTF_8).isEqualTo(value);
+        assertThat(KafkaRecords.decode(record).payload().json()).isEqualTo(value);
+    }
+
+    @Test
     void a_foreign_record_is_refused_with_its_position() {
         assertThatThrownBy(() -> KafkaRecords.decode(new ConsumerRecord<>("orders", 3, 17, new byte[0], new byte[0])))
                 .isInstanceOf(CodecException.class)

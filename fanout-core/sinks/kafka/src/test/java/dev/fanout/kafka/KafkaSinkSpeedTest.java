@@ -230,7 +230,10 @@ class KafkaSinkSpeedTest {
     }
 
     private KafkaProducer<byte[], byte[]> producer() {
-        return new KafkaProducer<>(ProducerSettings.complete(broker.clientSettings(), PATIENCE));
+        return new KafkaProducer<>(ProducerSettings.complete(
+                broker.clientSettings(),
+                PATIENCE,
+                KafkaSink.builder(Map.of(), "any").layout().sample()));
     }
 
     private FanoutBuilder<Connection> orders() {

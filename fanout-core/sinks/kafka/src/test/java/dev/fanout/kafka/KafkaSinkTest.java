@@ -12,19 +12,26 @@ import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.testkit.Events;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.MockProducer;
+import org.apache.kafka.clients.producer.Partitioner;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.clients.producer.RoundRobinPartitioner;
+import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
@@ -40,6 +47,7 @@ class KafkaSinkTest {
     private static final Event SECOND = Events.of(EntityRef.of("order", "1"), 2, "order.changed", "b");
 
     private final List<MockProducer<byte[], byte[]>> producers = new CopyOnWriteArrayList<>();
+    private MockConsumer<byte[], byte[]> metadata = new MockConsumer<>("earliest");
 
     @ParameterizedTest
     @CsvSource({
@@ -62,12 +70,52 @@ class KafkaSinkTest {
                 .withMessageContaining(name);
     }
 
+    @ParameterizedTest
+    @ValueSource(classes = {UniformStickyPartitioner.class, CountingPartitioner.class, ValuePartitioner.class})
+    void a_partitioner_that_ignores_the_key_is_refused_as_a_class_and_as_a_name(Class<?> partitioner) {
+        for (Object spelling : List.of(partitioner, partitioner.getName(), " " + partitioner.getName())) {
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> withPartitioner(spelling).build())
+                    .withMessageContaining("must stay in one partition");
+        }
+    }
+
+    @Test
+    void a_partitioner_that_uses_the_key_is_accepted() throws Exception {
+        try (KafkaSink sink = mocked(withPartitioner(KeyPartitioner.class), true)) {
+            assertThat(sink.apply(FIRST)).isEqualTo(Outcome.applied());
+        }
+    }
+
+    @Test
+    void a_topic_that_appears_within_the_grace_period_parks_nothing() throws Exception {
+        try (KafkaSink sink = mocked(KafkaSink.builder(SETTINGS, "events.{type}"), true)) {
+            assertThat(sink.apply(FIRST)).isInstanceOf(Outcome.Retry.class);
+
+            createTopic("events.order");
+            assertThat(sink.apply(FIRST)).isEqualTo(Outcome.applied());
+        }
+    }
+
+    @Test
+    void an_unreachable_broker_parks_nothing_although_the_topic_has_placeholders() throws Exception {
+        metadata = new MockConsumer<>("earliest") {
+            @Override
+            public synchronized List<PartitionInfo> partitionsFor(String topic) {
+                throw new TimeoutException("no metadata");
+            }
+        };
+        try (KafkaSink sink = mocked(KafkaSink.builder(SETTINGS, "events.{type}"), true)) {
+            assertThat(outage(sink.apply(FIRST))).contains("no metadata", "brokers are reachable");
+        }
+    }
+
     @Test
     void the_sink_uses_idempotence_and_its_own_serializers() {
         Map<String, Object> given = new HashMap<>(SETTINGS);
         given.put("value.serializer", StringSerializer.class);
 
-        assertThat(ProducerSettings.complete(given, Duration.ofSeconds(1)))
+        assertThat(ProducerSettings.complete(given, Duration.ofSeconds(1), TestRecords.record("orders", 0, FIRST)))
                 .containsEntry("acks", "all")
                 .containsEntry("enable.idempotence", true)
                 .containsEntry("value.serializer", ByteArraySerializer.class);
@@ -86,6 +134,8 @@ class KafkaSinkTest {
         KafkaSink.Builder builder = KafkaSink.builder(SETTINGS, "orders");
 
         assertThatIllegalArgumentException().isThrownBy(() -> builder.source(""));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> builder.debezium(KafkaSink.Encoding.EXPANDED_JSON, KafkaSink.Encoding.PLAIN));
         assertThatIllegalArgumentException().isThrownBy(() -> builder.source("a b"));
         assertThatIllegalArgumentException().isThrownBy(() -> builder.timeout(Duration.ZERO));
         assertThatIllegalArgumentException().isThrownBy(() -> builder.typeHeader("ce_id"));
@@ -94,6 +144,7 @@ class KafkaSinkTest {
     @ParameterizedTest
     @ValueSource(strings = {"a b", "{type}", "é"})
     void an_entity_without_a_valid_topic_name_is_parked(String tenant) throws Exception {
+        createTopic("events.default");
         try (KafkaSink sink = mocked(KafkaSink.builder(SETTINGS, "events.{tenant}"), true)) {
             Event odd = Events.tombstone(new EntityRef(tenant, "order", "1"), 1);
 
@@ -208,11 +259,48 @@ class KafkaSinkTest {
     }
 
     private KafkaSink mocked(KafkaSink.Builder builder, boolean acknowledging) {
-        return builder.build(settings -> {
-            MockProducer<byte[], byte[]> producer =
-                    new MockProducer<>(acknowledging, null, new ByteArraySerializer(), new ByteArraySerializer());
-            producers.add(producer);
-            return producer;
-        });
+        return builder.build(
+                settings -> {
+                    MockProducer<byte[], byte[]> producer = new MockProducer<>(
+                            acknowledging, null, new ByteArraySerializer(), new ByteArraySerializer());
+                    producers.add(producer);
+                    return producer;
+                },
+                settings -> metadata);
+    }
+
+    private void createTopic(String name) {
+        metadata.updatePartitions(name, List.of(new PartitionInfo(name, 0, null, null, null)));
+    }
+
+    private static KafkaSink.Builder withPartitioner(Object partitioner) {
+        Map<String, Object> settings = new HashMap<>(SETTINGS);
+        settings.put("partitioner.class", partitioner);
+        return KafkaSink.builder(settings, "orders");
+    }
+
+    public static class KeyPartitioner implements Partitioner {
+        @Override
+        public int partition(String topic, Object key, byte[] keyBytes, Object value, byte[] bytes, Cluster cluster) {
+            return Math.floorMod(Arrays.hashCode(keyBytes), cluster.partitionCountForTopic(topic));
+        }
+
+        @Override
+        public void configure(Map<String, ?> settings) {}
+
+        @Override
+        public void close() {}
+    }
+
+    /** Stands for the class of the 3.x clients, which keeps its partition until a batch is full. */
+    public static class UniformStickyPartitioner extends KeyPartitioner {}
+
+    public static class CountingPartitioner extends RoundRobinPartitioner {}
+
+    public static class ValuePartitioner extends KeyPartitioner {
+        @Override
+        public int partition(String topic, Object key, byte[] keyBytes, Object value, byte[] bytes, Cluster cluster) {
+            return super.partition(topic, value, bytes, value, bytes, cluster);
+        }
     }
 }

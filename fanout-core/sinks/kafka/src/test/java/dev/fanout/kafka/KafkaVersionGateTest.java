@@ -43,9 +43,13 @@ class KafkaVersionGateTest {
 
     @BeforeEach
     void start() {
+        start(KafkaVersionGate.events(Stores.inMemoryKeyValueStore("gate")));
+    }
+
+    private void start(KafkaVersionGate<Event> gate) {
         StreamsBuilder streams = new StreamsBuilder();
         streams.stream("assets", Consumed.with(Serdes.ByteArray(), Serdes.ByteArray()))
-                .processValues(KafkaVersionGate.events(Stores.inMemoryKeyValueStore("gate")))
+                .processValues(gate)
                 .foreach((key, event) -> effect.accept(event));
         Properties config = new Properties();
         config.put("state.dir", directory.toString());
@@ -123,6 +127,20 @@ class KafkaVersionGateTest {
     void a_foreign_record_fails() {
         assertThatThrownBy(() -> input.pipeInput(new byte[1], new byte[1]))
                 .hasRootCauseInstanceOf(CodecException.class);
+    }
+
+    @Test
+    void debezium_records_are_dropped_only_on_request() {
+        ProducerRecord<byte[], byte[]> record = TestRecords.debezium("assets");
+        TestRecord<byte[], byte[]> old = new TestRecord<>(record.key(), record.value(), record.headers());
+        assertThatThrownBy(() -> input.pipeInput(old)).rootCause().hasMessageContaining("skipDebeziumRecords()");
+        close();
+
+        start(KafkaVersionGate.events(Stores.inMemoryKeyValueStore("gate")).skipDebeziumRecords());
+        input.pipeInput(old);
+        pipe(event("a", 1));
+
+        assertThat(passed).containsExactly(event("a", 1));
     }
 
     private KeyValueStore<String, byte[]> gates() {

@@ -73,6 +73,20 @@ class PartitionWorkerTest {
                 .containsExactly(List.of("a1", "b1", "c1", "d1"), List.of("b1", "c1", "d1"), List.of("c1", "d1"));
     }
 
+    @Test
+    void debezium_records_are_skipped_and_other_foreign_records_are_not() {
+        start(this::apply);
+        add(event("a", 1));
+        ConsumerRecord<byte[], byte[]> old = new ConsumerRecord<>("assets", 3, nextOffset++, new byte[1], new byte[1]);
+        TestRecords.debezium("assets").headers().forEach(old.headers()::add);
+        worker.add(List.of(old, new ConsumerRecord<>("assets", 3, nextOffset++, new byte[1], new byte[2])));
+        add(event("a", 2));
+
+        until(() -> offset() == 4);
+        assertThat(applied).containsExactly("a1", "a2");
+        assertThat(deadLetters.history()).singleElement().matches(copy -> copy.value().length == 2);
+    }
+
     static Stream<Outcome> neverDeadLettered() {
         return Stream.of(
                 Outcome.retry(Duration.ZERO),
@@ -211,7 +225,8 @@ class PartitionWorkerTest {
                         () -> projection,
                         KafkaRecords::decode,
                         settings,
-                        deadLetters == null ? null : new DeadLetters(deadLetters, "search", "assets-dlt")));
+                        deadLetters == null ? null : new DeadLetters(deadLetters, "search", "assets-dlt"),
+                        true));
     }
 
     private void add(Event... events) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.kafka;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.EntityRef;
@@ -9,6 +10,7 @@ import dev.fanout.testkit.Events;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -33,6 +35,13 @@ final class TestRecords {
         ProducerRecord<byte[], byte[]> record =
                 KafkaSink.builder(Map.of(), topic).layout().encode(event);
         return new ProducerRecord<>(topic, partition, record.key(), record.value(), record.headers());
+    }
+
+    /** Returns a record such as Debezium's outbox router writes. */
+    static ProducerRecord<byte[], byte[]> debezium(String topic) {
+        ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, "42".getBytes(UTF_8), "1".getBytes(UTF_8));
+        record.headers().add("id", UUID.randomUUID().toString().getBytes(UTF_8));
+        return record;
     }
 
     static void send(Broker broker, String topic, int partition, Event... events) {

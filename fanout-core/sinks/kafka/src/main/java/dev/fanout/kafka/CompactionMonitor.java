@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.kafka;
+
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects compacted topics to which partitions were added. Compaction works within a partition, so a tombstone in a
+ * key's new partition never removes the payloads in its old one. Thread-safe.
+ *
+ * <p>The monitor reads the oldest records of each partition, and looks for a key that now hashes to another partition.
+ * This needs no stored state, so it also finds partitions that were added while the application was down. Adding
+ * partitions moves at least half of all keys, so a small sample is enough. Without the rights to do this, or with a
+ * custom partitioner, the monitor reports only an increase that this process has seen.
+ */
+final class CompactionMonitor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaSink.class);
+
+    private static final String KIND = "kafka_partitions_added";
+    private static final String REMEDY = "Publish to a new topic, rebuild the child, move the consumers, and delete"
+            + " this topic. Never add partitions to a compacted topic.";
+    private static final int SAMPLE_RECORDS = 200;
+    private static final Duration SAMPLE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration INTERVAL = Duration.ofMinutes(10);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
+
+    private final Map<String, Object> settings;
+    private final Map<String, Integer> partitionCounts = new ConcurrentHashMap<>();
+    private final Set<String> grown = ConcurrentHashMap.newKeySet();
+    private final Set<String> watched = ConcurrentHashMap.newKeySet();
+    private final Set<String> due = ConcurrentHashMap.newKeySet();
+    private final Map<String, Problem> problems = new ConcurrentHashMap<>();
+    private final Semaphore wakeUps = new Semaphore(0);
+
+    private @Nullable Thread thread;
+    private volatile boolean closed;
+
+    CompactionMonitor(Map<String, Object> producerSettings) {
+        settings = producerSettings;
+    }
+
+    /** Records the number of partitions that the producer uses, and checks the topic in the background if it is new. */
+    void observe(String topic, int partitions) {
+        Integer before = partitionCounts.put(topic, partitions);
+        if (before != null && before == partitions) {
+            return;
+        }
+        if (before != null && partitions > before) {
+            grown.add(topic);
+        } else {
+            grown.remove(topic); // Only a new topic has fewer partitions.
+        }
+        if (partitions > 1) {
+            watched.add(topic);
+            due.add(topic);
+            wake();
+        } else {
+            problems.remove(topic);
+        }
+    }
+
+    /** Checks the topic even if this process does not write to it. */
+    void watch(String topic) {
+        if (watched.add(topic)) {
+            due.add(topic);
+            wake();
+        }
+    }
+
+    List<Problem> problems() {
+        return List.copyOf(problems.values());
+    }
+
+    synchronized void close() {
+        closed = true;
+        if (thread != null) {
+            thread.interrupt();
+            try {
+                thread.join(SAMPLE_TIMEOUT.toMillis());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private synchronized void wake() {
+        if (thread == null && !closed) {
+            thread = new Thread(this::run, "fanout-kafka-compaction-monitor");
+            thread.setDaemon(true);
+            thread.start();
+        }
+        wakeUps.release();
+    }
+
+    private void run() {
+        long nextRound = System.nanoTime() + INTERVAL.toNanos();
+        while (!closed) {
+            try {
+                if (wakeUps.tryAcquire(RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                    wakeUps.drainPermits();
+                }
+                if (System.nanoTime() - nextRound > 0) {
+                    nextRound = System.nanoTime() + INTERVAL.toNanos();
+                    due.addAll(watched);
+                }
+                if (!due.isEmpty()) {
+                    checkDueTopics();
+                }
+            } catch (InterruptedException | RuntimeException e) {
+                LOG.debug("The check for added partitions ended early", e);
+            }
+        }
+    }
+
+    private void checkDueTopics() throws InterruptedException {
+        Admin admin = Admin.create(ConnectionSettings.admin(settings));
+        try {
+            for (String topic : List.copyOf(due)) {
+                if (closed) {
+                    return;
+                }
+                due.remove(topic);
+                try {
+                    record(topic, check(admin, topic));
+                } catch (ExecutionException | RuntimeException e) {
+                    if (e.getCause() instanceof UnknownTopicOrPartitionException) {
+                        // The next write to a topic of this name starts a new check.
+                        partitionCounts.remove(topic);
+                        problems.remove(topic);
+                    } else {
+                        due.add(topic);
+                        LOG.debug("Cannot check the topic {} for added partitions yet", topic, e);
+                    }
+                }
+            }
+        } finally {
+            Thread.interrupted();
+            admin.close(Duration.ZERO);
+        }
+    }
+
+    private void record(String topic, @Nullable Problem problem) {
+        if (problem == null) {
+            problems.remove(topic);
+        } else if (!problem.equals(problems.put(topic, problem))) {
+            LOG.warn("{} {}", problem.cause(), problem.remedy());
+        }
+    }
+
+    private @Nullable Problem check(Admin admin, String topic) throws ExecutionException, InterruptedException {
+        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+        try {
+            ConfigEntry policy = admin.describeConfigs(List.of(resource))
+                    .all()
+                    .get()
+                    .getOrDefault(resource, new Config(List.of()))
+                    .get(TopicConfig.CLEANUP_POLICY_CONFIG);
+            if (policy == null || !String.valueOf(policy.value()).contains(TopicConfig.CLEANUP_POLICY_COMPACT)) {
+                return null;
+            }
+        } catch (ExecutionException e) {
+            if (!(e.getCause() instanceof AuthorizationException)) {
+                throw e;
+            }
+            return grown.contains(topic) ? suspected(topic) : null;
+        }
+        return isAffected(topic) ? confirmed(topic) : null;
+    }
+
+    private boolean isAffected(String topic) {
+        if (settings.get(ProducerConfig.PARTITIONER_CLASS_CONFIG) != null) {
+            return grown.contains(topic);
+        }
+        try (Consumer<byte[], byte[]> consumer = new KafkaConsumer<>(ConnectionSettings.consumer(settings, false))) {
+            return hasMovedKey(consumer, topic);
+        } catch (AuthorizationException denied) {
+            return grown.contains(topic);
+        }
+    }
+
+    private static boolean hasMovedKey(Consumer<byte[], byte[]> consumer, String topic) {
+        List<TopicPartition> partitions = consumer.partitionsFor(topic).stream()
+                .map(partition -> new TopicPartition(topic, partition.partition()))
+                .toList();
+        consumer.assign(partitions);
+        Map<TopicPartition, Long> unread = new HashMap<>(consumer.endOffsets(partitions));
+        int[] sampled = new int[partitions.size()];
+        Set<Map.Entry<Integer, ByteBuffer>> moved = new HashSet<>();
+        long deadline = System.nanoTime() + SAMPLE_TIMEOUT.toNanos();
+        while (!unread.isEmpty()) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new TimeoutException("cannot read " + unread.keySet());
+            }
+            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(100))) {
+                sampled[record.partition()]++;
+                if (isMisplaced(record, partitions.size())) {
+                    Map.Entry<Integer, ByteBuffer> key = Map.entry(record.partition(), ByteBuffer.wrap(record.key()));
+                    if (record.value() == null) {
+                        moved.remove(key);
+                    } else {
+                        moved.add(key);
+                    }
+                }
+            }
+            unread.entrySet()
+                    .removeIf(end -> sampled[end.getKey().partition()] >= SAMPLE_RECORDS
+                            || consumer.position(end.getKey()) >= end.getValue());
+            consumer.pause(partitions.stream()
+                    .filter(partition -> !unread.containsKey(partition))
+                    .toList());
+        }
+        return !moved.isEmpty();
+    }
+
+    /** Ignores the records of unrelated producers, which may use another hash. */
+    private static boolean isMisplaced(ConsumerRecord<byte[], byte[]> record, int partitions) {
+        return record.key() != null
+                && (record.headers().lastHeader(HeaderNames.GATE_VERSION) != null
+                        || KafkaRecords.isFromDebezium(record.headers()))
+                && Utils.toPositive(Utils.murmur2(record.key())) % partitions != record.partition();
+    }
+
+    private static Problem confirmed(String topic) {
+        return new Problem(
+                KIND,
+                topic,
+                Severity.ERROR,
+                "Keys of the compacted Kafka topic " + topic + " have moved, because partitions were added. The old"
+                        + " partitions keep the payloads of deleted and erased entities.",
+                REMEDY);
+    }
+
+    private static Problem suspected(String topic) {
+        return new Problem(
+                KIND,
+                topic,
+                Severity.WARNING,
+                "Partitions were added to the Kafka topic " + topic + ". If it is compacted, the old partitions keep"
+                        + " the payloads of deleted and erased entities.",
+                "Allow the producer DescribeConfigs and Read on the topic, so that the sink can check it.");
+    }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.kafka;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rewrites a JSON document as Debezium's {@code table.expand.json.payload} does.
+ *
+ * <p>Debezium infers a schema from the values. A member that is null or an empty array has no type, so it is omitted.
+ * The objects of one array share a schema, so each has every member for which any of them has a value. Numbers and
+ * strings keep their text here, whereas Debezium rounds decimals to a double.
+ */
+final class ExpandedJson {
+
+    private static final String NULL = "null";
+
+    /** The members that have a type, for an object or for all objects in an array. */
+    private record Schema(Map<String, Schema> members) {
+
+        Schema() {
+            this(new LinkedHashMap<>());
+        }
+
+        void add(Object value) {
+            if (value instanceof List<?> array) {
+                array.forEach(this::add);
+            } else if (value instanceof Map<?, ?> object) {
+                object.forEach((name, member) -> {
+                    if (!member.equals(NULL) && !member.equals(List.of())) {
+                        members.computeIfAbsent(name.toString(), key -> new Schema())
+                                .add(member);
+                    }
+                });
+            }
+        }
+
+        String write(@Nullable Object value) {
+            if (value instanceof List<?> array) {
+                StringJoiner out = new StringJoiner(",", "[", "]");
+                array.forEach(element -> out.add(write(element)));
+                return out.toString();
+            } else if (value instanceof Map<?, ?> object) {
+                StringJoiner out = new StringJoiner(",", "{", "}");
+                members.forEach((name, schema) -> out.add(name + ":" + schema.write(object.get(name))));
+                return out.toString();
+            }
+            return String.valueOf(value);
+        }
+    }
+
+    private final String json;
+    private int position;
+
+    private ExpandedJson(String json) {
+        this.json = json;
+    }
+
+    /** The text must be valid JSON, as every stored payload is. */
+    static String of(String json) {
+        Object document = new ExpandedJson(json).read();
+        Schema schema = new Schema();
+        schema.add(document);
+        return schema.write(document);
+    }
+
+    /** Returns a map, a list, or the source text of a scalar. */
+    private Object read() {
+        char first = peek();
+        int start = position++;
+        if (first == '{') {
+            Map<Object, Object> object = new LinkedHashMap<>();
+            while (peek() != '}') {
+                object.put(read(), read());
+            }
+            position++;
+            return object;
+        } else if (first == '[') {
+            List<Object> array = new ArrayList<>();
+            while (peek() != ']') {
+                array.add(read());
+            }
+            position++;
+            return array;
+        } else if (first == '"') {
+            while (json.charAt(position) != '"') {
+                position += json.charAt(position) == '\\' ? 2 : 1;
+            }
+            position++;
+        } else {
+            while (position < json.length() && ",]} \t\r\n".indexOf(json.charAt(position)) < 0) {
+                position++;
+            }
+        }
+        return json.substring(start, position);
+    }
+
+    /** Skips white space and separators. */
+    private char peek() {
+        while (",: \t\r\n".indexOf(json.charAt(position)) >= 0) {
+            position++;
+        }
+        return json.charAt(position);
+    }
+}
