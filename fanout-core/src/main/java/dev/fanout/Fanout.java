@@ -421,8 +421,8 @@ public final class Fanout<T> implements AutoCloseable {
     /**
      * Erases an entity's data for good: its state, the payloads, headers and idempotency keys of its events, and the
      * stored failure causes. Each event becomes an {@linkplain Event#erased() erased tombstone} with the same version,
-     * and one more tombstone goes to every stream that the entity has reached. It passes all filters, and a parked
-     * entity is requeued, so that every child can delete its copy.
+     * and one more tombstone goes to every stream that the entity has reached. The tombstones reach every child
+     * and queue instance that may hold the entity, whatever its filter, and a parked entity is requeued.
      *
      * <p>Commits in its own transactions, and waits for the entity's lock as an append does. This process need not
      * declare or run anything. Other processes drop their cached events within seconds; a delivery that is already
@@ -430,6 +430,7 @@ public final class Fanout<T> implements AutoCloseable {
      *
      * @param entity the entity; its tenant, type and id remain stored
      * @return true if the entity is now erased, false if it does not exist
+     * @throws IllegalStateException if a node runs a release that would drop the tombstones; nothing is erased
      * @throws FanoutException if another transaction holds the entity's lock for 30 seconds
      * @throws StoreUnavailableException if the database is unreachable; call again
      */
@@ -447,6 +448,7 @@ public final class Fanout<T> implements AutoCloseable {
      *     erasure
      * @return the final progress; {@link Progress#done()} is 0 if the tenant has no entities
      * @throws IllegalArgumentException if the tenant is invalid
+     * @throws IllegalStateException if a node runs a release that would drop the tombstones
      * @throws StoreUnavailableException if the database is unreachable; call again
      */
     public Progress eraseTenant(String tenant, java.util.function.Consumer<? super Progress> watcher) {

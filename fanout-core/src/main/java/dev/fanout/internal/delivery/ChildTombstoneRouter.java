@@ -43,7 +43,7 @@ public final class ChildTombstoneRouter {
     /** The last accepted position of each entity, until the cursor has passed it and the gate takes over. */
     private final Map<Long, Long> accepted = new HashMap<>();
 
-    /** Likewise for the tombstones that passed as a precaution for a filter that names no types. */
+    /** Likewise for the tombstones that passed as a precaution and that no filter types could be tested for. */
     private final Map<Long, Long> declinable = new HashMap<>();
 
     private final Map<Long, Long> declined = new HashMap<>();
@@ -117,7 +117,7 @@ public final class ChildTombstoneRouter {
         if (!mayHold || declined.containsKey(entity)) {
             return false;
         }
-        List<Filter> filters = filter.declaratives();
+        List<Filter> filters = known.hadOtherFilter() ? List.of() : filter.declaratives();
         if (!new ErasedTypeMatcher(tombstone.event(), known.types(), upcasters).couldPass(filters)) {
             return false;
         }
@@ -146,7 +146,7 @@ public final class ChildTombstoneRouter {
 
     /**
      * Withdraws a tombstone that the projection does not know, if only the projection can tell that the entity type is
-     * not its own: the tombstone was a precaution, and the filter names no types.
+     * not its own: the tombstone was a precaution, and the filter names no types or was another one.
      *
      * @return whether the tombstone no longer bypasses the filter
      */

@@ -44,9 +44,15 @@ public interface ErasureEvidence {
      *     the child needs a rebuild or has discarded events, its other generation has the entity, or a child below it
      *     is being rebuilt
      * @param attachedBefore whether the attachment is older than the erasure
+     * @param hadOtherFilter whether an earlier attachment with another filter may have received the entity
      */
     record OfChild(
-            long erasedVersion, boolean received, boolean unrecorded, boolean attachedBefore, ErasedTypes types) {}
+            long erasedVersion,
+            boolean received,
+            boolean unrecorded,
+            boolean attachedBefore,
+            boolean hadOtherFilter,
+            ErasedTypes types) {}
 
     /**
      * What is known about an entity and the instances of a queue.

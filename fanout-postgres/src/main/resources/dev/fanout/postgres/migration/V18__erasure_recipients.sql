@@ -15,6 +15,35 @@ create table ${schema}.erased_type (
     primary key (entity_type, event_type)
 );
 
+-- Digests of the filters that each attachment of a child has had. A store outlives the attachment and its gates.
+create table ${schema}.child_filter (
+    child      text    not null,
+    attachment integer not null,
+    digest     text    not null,
+    primary key (child, attachment, digest)
+);
+
+create function ${schema}.filter_digest(p_declared jsonb) returns text
+language sql immutable as $$
+    select pg_catalog.encode(pg_catalog.sha256(pg_catalog.convert_to(coalesce(p_declared ->> 'filter', ''), 'UTF8')), 'hex')
+$$;
+
+create function ${schema}.keep_child_filter() returns trigger
+language plpgsql volatile as $$
+begin
+    insert into ${schema}.child_filter (child, attachment, digest)
+    values (pg_catalog.split_part(new.child, '@', 1), new.no, ${schema}.filter_digest(new.declared))
+    on conflict do nothing;
+    return null;
+end
+$$;
+
+create trigger keep_child_filter after insert or update of declared, child on ${schema}.attachment
+   for each row execute function ${schema}.keep_child_filter();
+
+insert into ${schema}.child_filter (child, attachment, digest)
+select pg_catalog.split_part(a.child, '@', 1), a.no, ${schema}.filter_digest(a.declared) from ${schema}.attachment a;
+
 -- The entities that an instance has received, once retention has removed the rows of queue_delivered.
 create table ${schema}.queue_receipt (
     instance  bigint not null,
@@ -170,8 +199,9 @@ $$;
 create trigger refuse_node_after_erasure before insert on ${schema}.node
    for each row when (not new.knows_sets) execute function ${schema}.refuse_node_after_erasure();
 
--- The functions run with the caller's privileges. Every role that may delete from queue_delivered or write erasures is a runner.
-grant execute on function ${schema}.keep_receipts, ${schema}.refuse_node_after_erasure to public;
+-- The functions run with the caller's privileges. Only runners hold the privileges that select a role below.
+grant execute on function ${schema}.filter_digest, ${schema}.keep_child_filter, ${schema}.keep_receipts,
+    ${schema}.refuse_node_after_erasure to public;
 
 do $$
 declare
@@ -182,9 +212,10 @@ begin
           from pg_catalog.pg_class c
          cross join lateral pg_catalog.aclexplode(c.relacl) a
          where a.grantee <> c.relowner
-           and (c.oid, a.privilege_type) in (('${schema}.queue_delivered'::regclass, 'DELETE'), ('${schema}.erasure'::regclass, 'INSERT'))
+           and (c.oid, a.privilege_type) in (('${schema}.queue_delivered'::regclass, 'DELETE'), ('${schema}.erasure'::regclass, 'INSERT'),
+                                             ('${schema}.attachment'::regclass, 'INSERT'), ('${schema}.attachment'::regclass, 'UPDATE'))
     loop
-        execute 'grant select, insert on ${schema}.erased_type to ' || v_role;
+        execute 'grant select, insert on ${schema}.erased_type, ${schema}.child_filter to ' || v_role;
         execute 'grant select, insert, delete on ${schema}.queue_receipt to ' || v_role;
         execute 'grant select on ${schema}.queue_receipt_gap to ' || v_role;
     end loop;

@@ -158,7 +158,10 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
         assertThat(evidence.erasedVersions(all)).isEqualTo(Map.of(a, 4L, b, 4L));
         assertThat(evidence.ofChild(child("search"), all))
                 .isEqualTo(Map.of(
-                        a, new OfChild(4, true, false, true, types), b, new OfChild(4, false, false, true, types)));
+                        a,
+                        new OfChild(4, true, false, true, false, types),
+                        b,
+                        new OfChild(4, false, false, true, false, types)));
         assertThat(evidence.ofQueue(QUEUE, all))
                 .isEqualTo(Map.of(
                         a,

@@ -30,12 +30,13 @@ final class ErasureEvidenceReader {
     OfChild ofChild(Attachment child, long entity, ErasureRow erasure) {
         List<Attachment> below = below(child);
         boolean received = hasReceived(child, entity) || below.stream().anyMatch(one -> hasReceived(one, entity));
+        boolean isOlder = database.rebuilds
+                .beginning(child.no())
+                .filter(start -> entity <= start.lastEntity())
+                .isPresent();
         boolean unrecorded = needsRebuild(child)
                 || hasDiscarded(child)
-                || database.rebuilds
-                        .beginning(child.no())
-                        .filter(start -> entity <= start.lastEntity())
-                        .isPresent()
+                || isOlder
                 || database.rebuilds.running().stream()
                         .anyMatch(rebuild -> rebuild.attachment() == child.no()
                                 ? layout.attachment(rebuild.child())
@@ -47,6 +48,7 @@ final class ErasureEvidenceReader {
                 received,
                 unrecorded,
                 child.no() <= erasure.lastAttachment(),
+                false,
                 types(entity, erasure));
     }
 

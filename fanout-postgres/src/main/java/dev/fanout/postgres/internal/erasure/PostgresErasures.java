@@ -150,7 +150,12 @@ public final class PostgresErasures implements Erasures, ErasureEvidence {
                 "erasure/read-child-evidence",
                 to -> to.add(child.no()).add(numbers(entities)),
                 row -> new OfChild(
-                        row.getLong(4), row.getBoolean(5), row.getBoolean(6), row.getBoolean(7), types(row)));
+                        row.getLong(4),
+                        row.getBoolean(5),
+                        row.getBoolean(6),
+                        row.getBoolean(7),
+                        row.getBoolean(8),
+                        types(row)));
     }
 
     @Override

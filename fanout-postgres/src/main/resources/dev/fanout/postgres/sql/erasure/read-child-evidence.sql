@@ -1,12 +1,13 @@
 -- Reads whether a child may hold data of erased entities.
 -- Parameters: 1 attachment · 2 entity numbers (bigint[])
 -- Returns for each entity: its number, the erased event types, whether they are complete, the erased version, whether the child
---   received it, whether it may have without a record, and whether the attachment is older than the erasure.
--- Reads: attachment, stream, rebuild (small); cursor, one probe per partition; erasure, entity and erased_type by primary key; gate and
---   parked_entity, one probe per entity and attachment · Locks: nothing
+--   received it, whether it may have without a record, whether the attachment is older than the erasure, and whether an
+--   earlier attachment with another filter may have received it.
+-- Reads: attachment, stream, rebuild, child_filter (small); cursor, one probe per partition; erasure, entity and erased_type by primary
+--   key; gate and parked_entity, one probe per entity and attachment · Locks: nothing
 -- The children below count because a rebuild gives them events from the history, which did not pass through this child.
 with recursive child as materialized (
-    select a.no, a.child, a.stream, a.target, a.attached_at, a.last_entity, a.needs_rebuild
+    select a.no, a.child, a.stream, a.target, a.attached_at, a.last_entity, a.needs_rebuild, a.declared
       from ${schema}.attachment a where a.no = ?
 ), subtree (no, target) as (
     select c.no, c.target from child c
@@ -23,7 +24,9 @@ with recursive child as materialized (
                        cross join lateral pg_catalog.generate_series(0, s.partitions - 1) p (partition)
                        cross join lateral (select k.discarded from ${schema}.cursor k
                                             where k.attachment = c.no and k.partition = p.partition order by k.step desc limit 1) k
-                       where s.no = c.stream and k.discarded > 0) as has_gaps
+                       where s.no = c.stream and k.discarded > 0) as has_gaps,
+           exists (select from ${schema}.child_filter k
+                    where k.child = c.child and k.attachment < c.no and k.digest <> ${schema}.filter_digest(c.declared)) as had_other_filter
       from child c
 )
 select r.entity_no, array(select t.event_type from ${schema}.erased_type t where t.entity_type = e.type), r.types_recorded, r.version,
@@ -32,7 +35,7 @@ select r.entity_no, array(select t.event_type from ${schema}.erased_type t where
                    or exists (select from ${schema}.parked_entity p where p.attachment = a.no and p.entity_no = r.entity_no offset 0)),
        f.has_gaps or r.entity_no <= f.last_entity
            or exists (select from ${schema}.gate g where g.attachment = f.serving[1] and g.entity_no = r.entity_no offset 0),
-       f.attached_at < r.erased_at
+       f.attached_at < r.erased_at, f.had_other_filter and r.entity_no <= f.last_entity
   from facts f
  cross join pg_catalog.unnest(?::bigint[]) n (entity_no)
  cross join lateral (select o.* from ${schema}.erasure o where o.entity_no = n.entity_no limit 1) r

@@ -148,6 +148,26 @@ class TombstoneRoutingTest extends ErasureFixture {
     }
 
     @Test
+    void a_child_that_is_attached_again_with_other_types_gets_the_tombstones_of_older_entities() throws Exception {
+        Recorder child = new Recorder();
+        Fanout<Connection> first =
+                start(shop().child("search", c -> c.of("shop").filter(EU).projection(child)));
+        create(first, customer("ada"), "eu");
+        awaitIdle();
+        first.children().detach("search");
+        first.close();
+        Fanout<Connection> node =
+                start(shop().child("search", c -> c.of("shop").filter(ORDERS).projection(child)));
+        node.children().attach("search");
+        create(node, customer("bob"), "eu");
+
+        node.eraseTenant(customer("ada").tenant());
+        awaitIdle();
+
+        assertThat(child.erased()).containsExactly("ada");
+    }
+
+    @Test
     void a_late_child_with_only_a_function_may_decline_a_tombstone_and_continues() throws Exception {
         Fanout<Connection> first = start(shop());
         create(first, customer("ada"), "eu");
