@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +54,7 @@ final class BulkWriter {
     private final StoredDocuments documents;
     private final ConflictResolver conflicts;
     private final int maxBytes;
+    private final LongSupplier nanoTime;
 
     /**
      * Drops after a failure and doubles with each successful chunk. Otherwise each of many refused documents would
@@ -67,7 +69,8 @@ final class BulkWriter {
             DocumentEncoder encoder,
             BulkOutcomes outcomes,
             ConflictResolver conflicts,
-            int maxBytes) {
+            int maxBytes,
+            LongSupplier nanoTime) {
         this.api = api;
         this.indexes = indexes;
         this.generation = generation;
@@ -76,6 +79,7 @@ final class BulkWriter {
         this.documents = new StoredDocuments(api, indexes);
         this.conflicts = conflicts;
         this.maxBytes = maxBytes;
+        this.nanoTime = nanoTime;
     }
 
     /** An encoded event. Its outcome is null until it is known. */
@@ -116,7 +120,7 @@ final class BulkWriter {
     }
 
     private List<Outcome> write(List<Event> batch, boolean isRepair) throws InterruptedException {
-        long deadline = System.nanoTime() + api.timeout().toNanos();
+        long deadline = nanoTime.getAsLong() + api.timeout().toNanos();
         List<Outcome> results = new ArrayList<>(batch.size());
         Write next = null;
         while (results.size() < batch.size()) {
@@ -321,7 +325,7 @@ final class BulkWriter {
         return body.array();
     }
 
-    private static boolean isPast(long deadline) {
-        return System.nanoTime() - deadline > 0;
+    private boolean isPast(long deadline) {
+        return nanoTime.getAsLong() - deadline > 0;
     }
 }

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     private final StoredDocuments documents;
     private final DocumentListing listing;
     private final int maxBulkBytes;
+    private final LongSupplier nanoTime;
     private final Duration drillEvery;
     private final Generation initial;
 
@@ -59,6 +61,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         this.documents = new StoredDocuments(api, indexes);
         this.listing = new DocumentListing(api, indexes);
         this.maxBulkBytes = builder.maxBulkBytes;
+        this.nanoTime = builder.nanoTime;
         this.drillEvery = builder.drillEvery;
         this.initial = new Generation(0, false);
     }
@@ -202,7 +205,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
             this.opened = opened;
             this.identity = new IndexIdentity(api, indexes.index(number));
             BulkOutcomes outcomes = new BulkOutcomes(indexes.index(number), definition);
-            this.writer = new BulkWriter(api, indexes, number, encoder, outcomes, conflicts, maxBulkBytes);
+            this.writer = new BulkWriter(api, indexes, number, encoder, outcomes, conflicts, maxBulkBytes, nanoTime);
         }
 
         @Override
@@ -282,6 +285,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         private String settings = "{}";
         private @Nullable Function<? super Event, ? extends @Nullable Object> document;
         private int maxBulkBytes = 5 << 20;
+        private LongSupplier nanoTime = System::nanoTime;
         private Duration requestTimeout = Duration.ofSeconds(20);
         private Duration drillEvery = Duration.ZERO;
 
@@ -340,6 +344,12 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
                 throw new IllegalArgumentException("maxBulkBytes is " + bytes + ", but must be at least 1");
             }
             this.maxBulkBytes = bytes;
+            return this;
+        }
+
+        /** Replaces the clock that limits the time of a batch, for tests. */
+        Builder nanoTime(LongSupplier clock) {
+            this.nanoTime = clock;
             return this;
         }
 

@@ -7,7 +7,6 @@ import static dev.fanout.opensearch.OpenSearchWritesTest.parkCause;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -21,6 +20,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -97,11 +97,13 @@ class OpenSearchSinkTest {
 
     @Test
     void a_batch_that_runs_out_of_time_asks_for_a_retry_of_the_rest() throws Exception {
-        Duration timeout = Duration.ofSeconds(2);
+        Duration timeout = Duration.ofSeconds(30);
+        AtomicLong clock = new AtomicLong();
         OpenSearchSink slow = sink().requestTimeout(timeout)
+                .nanoTime(clock::get)
                 .document(event -> {
                     if (event.entity().id().equals("a1")) {
-                        await().pollDelay(timeout).until(() -> true);
+                        clock.addAndGet(timeout.toNanos() + 1);
                     }
                     return event.payload();
                 })
