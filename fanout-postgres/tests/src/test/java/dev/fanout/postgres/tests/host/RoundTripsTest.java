@@ -47,6 +47,8 @@ class RoundTripsTest {
     @BeforeEach
     void begin() throws Exception {
         tx.setAutoCommit(false);
+        // The proxy's URL differs from the engine's, so the first append also checks which database it leads to.
+        assertRoundTrips(3, Engines.renamed("first"));
     }
 
     @AfterEach
