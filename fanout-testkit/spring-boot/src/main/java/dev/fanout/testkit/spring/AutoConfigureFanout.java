@@ -1,16 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.spring;
 
+import dev.fanout.spring.boot.autoconfigure.FanoutAppenderAutoConfiguration;
+import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
+import dev.fanout.spring.boot.autoconfigure.FanoutCodecAutoConfiguration;
+import dev.fanout.spring.boot.autoconfigure.FanoutHandlersAutoConfiguration;
+import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Inherited;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 
 /**
- * Runs a {@code @SpringBootTest} on a real PostgreSQL, and adds {@link FanoutTester} and {@link dev.fanout.testkit.TestDatabase} as
- * beans.
+ * Runs a {@code @SpringBootTest}, or a slice such as {@code @DataJpaTest}, with fanout on a real PostgreSQL. Adds {@link
+ * FanoutTester} and {@link dev.fanout.testkit.TestDatabase} as beans.
  *
  * <pre>
  * &#64;SpringBootTest
@@ -27,7 +33,9 @@ import java.lang.annotation.Target;
  * </pre>
  *
  * <p>All tests of a JVM share one {@link dev.fanout.testkit.PostgresServer}. Each application context gets an empty database, which is
- * dropped when the context closes. Tests that share a cached context therefore share its data.
+ * dropped when the context closes. Tests that share a cached context therefore share its data. After each test, fanout
+ * gets up to ten seconds to finish its deliveries. If the test leaves failing, parked or undelivered events, the context is
+ * closed, and the next test gets a new context and database.
  *
  * <p>The annotation overrides the {@code spring.datasource} connection properties, and those of Flyway and Liquibase where the
  * application sets them. A {@code DataSource} bean that does not use these properties is not replaced.
@@ -36,4 +44,11 @@ import java.lang.annotation.Target;
 @Inherited
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
+@ImportAutoConfiguration({
+    FanoutAutoConfiguration.class,
+    FanoutAppenderAutoConfiguration.class,
+    FanoutCodecAutoConfiguration.class,
+    FanoutHandlersAutoConfiguration.class,
+    FanoutTransactionAutoConfiguration.class
+})
 public @interface AutoConfigureFanout {}

@@ -54,7 +54,9 @@ final class DatabaseCustomizerFactory implements ContextCustomizerFactory {
             beans.registerSingleton("fanoutTestDatabase", database);
             // Registered first, so it runs last, after the pool has closed.
             beans.registerDisposableBean("fanoutTestDatabase", database::close);
-            beans.registerSingleton("fanoutTester", new FanoutTester(() -> context.getBean(Fanout.class)));
+            beans.registerSingleton(
+                    "fanoutTester", new FanoutTester(() -> context.getBean(Fanout.class), new ConsumedQueues(context)));
+            beans.registerSingleton("fanoutUnfinishedDeliveries", new UnfinishedDeliveries());
             context.getEnvironment()
                     .getPropertySources()
                     .addFirst(new MapPropertySource(

@@ -20,8 +20,10 @@ public final class FanoutTester {
     private static final Duration POLL = Duration.ofMillis(20);
 
     private final Supplier<Fanout<?>> fanout;
+    private final ConsumedQueues queues;
 
-    FanoutTester(Supplier<Fanout<?>> fanout) {
+    FanoutTester(Supplier<Fanout<?>> fanout, ConsumedQueues queues) {
+        this.queues = queues;
         this.fanout = fanout;
     }
 
@@ -49,8 +51,8 @@ public final class FanoutTester {
     }
 
     /**
-     * Waits until all children have caught up and the default tenant's instances of a queue have no waiting or claimed item. Dead
-     * items do not count.
+     * Waits until all children have caught up and a queue has no waiting or claimed item, for the default tenant and for the tenants
+     * that a {@code @FanoutConsumer} serves. Dead items do not count.
      *
      * @param queue the name of the queue
      * @param timeout the maximum time for each of the two waits
@@ -63,7 +65,7 @@ public final class FanoutTester {
         await(
                 "queue '" + queue + "' is not empty",
                 timeout,
-                () -> items.depths(Integer.MAX_VALUE),
+                () -> queues.depths(items),
                 depths -> depths.stream()
                         .filter(depth -> depth.items() > 0)
                         .map(depth -> "instance '" + depth.instance() + "' has " + depth.items() + " item(s)")
@@ -94,7 +96,7 @@ public final class FanoutTester {
         }
     }
 
-    private static List<String> backlog(Status status) {
+    static List<String> backlog(Status status) {
         List<String> reasons = new ArrayList<>();
         if (status.waiting() > 0) {
             reasons.add(status.waiting()

@@ -2,17 +2,12 @@
 package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.Codec;
-import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import dev.fanout.spring.boot.internal.ApplicationCodec;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.util.ClassUtils;
 
 /**
  * Contributes a {@link Codec} that uses the application's only or primary JSON mapper bean, or {@link
@@ -23,44 +18,11 @@ import org.springframework.util.ClassUtils;
 @ConditionalOnProperty(name = "fanout.enabled", havingValue = "true", matchIfMissing = true)
 public final class FanoutCodecAutoConfiguration {
 
-    private static final Logger LOG = LoggerFactory.getLogger(FanoutCodecAutoConfiguration.class);
-
-    // Class names, because either version may be absent.
-    private static final Jackson JACKSON2 = new Jackson("com.fasterxml.jackson.databind.ObjectMapper", Codec::jackson2);
-    private static final Jackson JACKSON3 = new Jackson("tools.jackson.databind.ObjectMapper", Codec::jackson3);
-
     FanoutCodecAutoConfiguration() {}
 
     @Bean
     @ConditionalOnMissingBean
     Codec fanoutCodec(ApplicationContext context) {
-        String preferred = context.getEnvironment().getProperty("spring.http.converters.preferred-json-mapper");
-        List<Jackson> versions =
-                "jackson2".equalsIgnoreCase(preferred) ? List.of(JACKSON2, JACKSON3) : List.of(JACKSON3, JACKSON2);
-        return versions.stream()
-                .flatMap(version -> version.codec(context).stream())
-                .findFirst()
-                .orElseGet(Codec::defaultCodec);
-    }
-
-    private record Jackson(String mapperClass, Function<Object, Codec> factory) {
-
-        Optional<Codec> codec(ApplicationContext context) {
-            ClassLoader loader = Codec.class.getClassLoader();
-            if (!ClassUtils.isPresent(mapperClass, loader)) {
-                return Optional.empty();
-            }
-            Class<?> type = ClassUtils.resolveClassName(mapperClass, loader);
-            Object mapper = context.getBeanProvider(type).getIfUnique();
-            if (mapper == null && context.getBeanNamesForType(type).length > 1) {
-                LOG.info("fanout uses none of the {} beans, because none is primary", mapperClass);
-            }
-            try {
-                return Optional.ofNullable(mapper).map(factory);
-            } catch (IllegalArgumentException notJson) {
-                LOG.info("fanout does not use the application's mapper bean: {}", notJson.getMessage());
-                return Optional.empty();
-            }
-        }
+        return ApplicationCodec.of(context);
     }
 }

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.spring;
+
+import dev.fanout.FanoutException;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.test.annotation.DirtiesContext.HierarchyMode;
+import org.springframework.test.context.TestContext;
+import org.springframework.test.context.support.AbstractTestExecutionListener;
+import org.springframework.test.context.support.DependencyInjectionTestExecutionListener;
+
+/**
+ * Keeps one test's events from affecting the next. It clears the recorder, and discards a context with unfinished deliveries: the
+ * engine retries a lone failing event for a long time, and a parked entity holds back its later events.
+ */
+final class IsolationListener extends AbstractTestExecutionListener {
+
+    private static final Logger LOG = LoggerFactory.getLogger(IsolationListener.class);
+
+    /** After a test, this runs once the test's transaction has ended (4000), and before {@code @DirtiesContext} (3000). */
+    @Override
+    public int getOrder() {
+        return 3500;
+    }
+
+    @Override
+    public void beforeTestMethod(TestContext test) {
+        if (test.hasApplicationContext()) {
+            test.getApplicationContext()
+                    .getBeansOfType(RecordingEventAppender.class, false, false)
+                    .values()
+                    .forEach(RecordingEventAppender::clear);
+        }
+    }
+
+    @Override
+    public void afterTestMethod(TestContext test) {
+        if (!test.hasApplicationContext()) {
+            return;
+        }
+        List<String> remaining = unfinished(test.getApplicationContext());
+        if (!remaining.isEmpty()) {
+            LOG.warn(
+                    "{} left unfinished deliveries, so the next test gets a new context and database: {}",
+                    test.getTestMethod().getName(),
+                    remaining);
+            test.markApplicationContextDirty(HierarchyMode.EXHAUSTIVE);
+            test.setAttribute(DependencyInjectionTestExecutionListener.REINJECT_DEPENDENCIES_ATTRIBUTE, true);
+        }
+    }
+
+    private static List<String> unfinished(ApplicationContext context) {
+        try {
+            return context.getBeansOfType(UnfinishedDeliveries.class, false, false).values().stream()
+                    .flatMap(deliveries -> deliveries.await(context).stream())
+                    .toList();
+        } catch (FanoutException unusable) {
+            return List.of(unusable.toString());
+        }
+    }
+}

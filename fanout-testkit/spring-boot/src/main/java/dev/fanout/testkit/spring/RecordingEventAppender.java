@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.spring;
+
+import dev.fanout.Append;
+import dev.fanout.Appended;
+import dev.fanout.Codec;
+import dev.fanout.CodecException;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Payload;
+import dev.fanout.spring.boot.EventAppender;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
+import org.springframework.dao.OptimisticLockingFailureException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Records appended and published events in memory, for tests without PostgreSQL. {@link AutoConfigureRecordingAppender} provides
+ * it as a bean and clears it before each test. A unit test can create one itself.
+ *
+ * <p>Like the real appender, it encodes payloads, numbers versions, checks expected and source versions, and honours idempotency
+ * keys. Events are visible at once, and removed if their transaction rolls back. It needs no transaction, does not check streams
+ * or size limits, and delivers nothing. Thread-safe.
+ */
+public final class RecordingEventAppender implements EventAppender {
+
+    private final Codec codec;
+    private final List<Recorded> recorded = new ArrayList<>();
+
+    private record Recorded(Append append, List<Event> events) {
+
+        Appended result(boolean repeated) {
+            List<Appended.Id> ids = events.stream()
+                    .map(event -> new Appended.Id(event.id(), event.version()))
+                    .toList();
+            return new Appended(append.entity(), ids, append.streams(), repeated);
+        }
+    }
+
+    /** Creates an empty recorder with the {@linkplain Codec#defaultCodec() default codec}. */
+    public RecordingEventAppender() {
+        this(Codec.defaultCodec());
+    }
+
+    /**
+     * Creates an empty recorder.
+     *
+     * @param codec encodes and decodes the payloads
+     */
+    public RecordingEventAppender(Codec codec) {
+        this.codec = Objects.requireNonNull(codec, "codec");
+    }
+
+    @Override
+    public synchronized List<Appended> append(List<Append> batch) {
+        if (batch.isEmpty()) {
+            throw new InvalidDataAccessApiUsageException("an empty batch was appended; pass at least one append");
+        }
+        if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            throw new InvalidDataAccessApiUsageException(
+                    "cannot append: the transaction is read-only. Remove readOnly from the outermost @Transactional");
+        }
+        int before = recorded.size();
+        List<Appended> results = new ArrayList<>();
+        try {
+            batch.forEach(append -> results.add(record(append)));
+        } catch (RuntimeException refused) {
+            recorded.subList(before, recorded.size()).clear();
+            throw refused;
+        }
+        removeOnRollback(List.copyOf(recorded.subList(before, recorded.size())));
+        return List.copyOf(results);
+    }
+
+    private Appended record(Append append) {
+        if (append.events().isEmpty()) {
+            throw new InvalidDataAccessApiUsageException(
+                    append + " has no event: add one with event(..), or a tombstone with deleted()");
+        }
+        long version = 0;
+        boolean stale = false;
+        for (Recorded earlier : recorded) {
+            if (earlier.append().entity().equals(append.entity())) {
+                if (append.key().isPresent()
+                        && append.key().equals(earlier.append().key())) {
+                    return earlier.result(true);
+                }
+                version += earlier.events().size();
+                stale |= append.sourceVersion().isPresent()
+                        && earlier.append().sourceVersion().orElse(Long.MIN_VALUE)
+                                >= append.sourceVersion().getAsLong();
+            }
+        }
+        if (stale || append.expecting().orElse(version) != version) {
+            throw new OptimisticLockingFailureException(append.entity() + " is at version " + version
+                    + ", and the append " + (stale ? "does not raise its source version" : "expects another"));
+        }
+        append.state().ifPresent(state -> encode(state, "state of " + append.entity()));
+        List<Event> events = new ArrayList<>();
+        for (Append.NewEvent event : append.events()) {
+            Payload payload = encode(event.payload(), "payload of " + event.type());
+            events.add(new Event(
+                    UUID.randomUUID(),
+                    append.entity(),
+                    ++version,
+                    event.type(),
+                    payload,
+                    append.headers(),
+                    Instant.now(),
+                    event.deleted()));
+        }
+        Recorded added = new Recorded(append, events);
+        recorded.add(added);
+        return added.result(false);
+    }
+
+    private Payload encode(Append.Content content, String what) {
+        try {
+            return Payload.of(content.encode(codec), codec);
+        } catch (CodecException refusal) {
+            throw new InvalidDataAccessApiUsageException(
+                    what + " can't be stored as JSON: " + refusal.getMessage(), refusal);
+        }
+    }
+
+    private void removeOnRollback(List<Recorded> added) {
+        if (TransactionSynchronizationManager.isSynchronizationActive()) {
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCompletion(int status) {
+                    if (status == STATUS_ROLLED_BACK) {
+                        remove(added);
+                    }
+                }
+            });
+        }
+    }
+
+    private synchronized void remove(List<Recorded> added) {
+        recorded.removeAll(added);
+    }
+
+    /**
+     * Returns the recorded events.
+     *
+     * @return the events in the order of their appends
+     */
+    public synchronized List<Event> events() {
+        return recorded.stream().flatMap(one -> one.events().stream()).toList();
+    }
+
+    /**
+     * Decodes the payloads of one event type, as a handler would.
+     *
+     * @param <P> the payload type
+     * @param eventType the exact event type
+     * @param payloadType the class to decode to
+     * @return the payloads in the order of their appends, without null payloads
+     * @throws CodecException if a payload does not fit the class
+     */
+    public <P> List<P> payloads(String eventType, Class<P> payloadType) {
+        List<P> payloads = new ArrayList<>();
+        for (Event event : events()) {
+            P payload = event.type().equals(eventType) ? event.payload().as(payloadType) : null;
+            if (payload != null) {
+                payloads.add(payload);
+            }
+        }
+        return payloads;
+    }
+
+    /**
+     * Asserts that an entity has exactly these events, in this order.
+     *
+     * @param entity the entity
+     * @param eventTypes the types of its events
+     * @throws AssertionError if it has others; the message lists all recorded events
+     */
+    public void assertAppended(EntityRef entity, String... eventTypes) {
+        List<String> actual = events().stream()
+                .filter(event -> event.entity().equals(entity))
+                .map(Event::type)
+                .toList();
+        if (!actual.equals(List.of(eventTypes))) {
+            throw failure(List.of(eventTypes) + " for " + entity);
+        }
+    }
+
+    /**
+     * Asserts that no event is recorded.
+     *
+     * @throws AssertionError if there is one; the message lists all recorded events
+     */
+    public void assertNothingAppended() {
+        if (!events().isEmpty()) {
+            throw failure("no event");
+        }
+    }
+
+    private AssertionError failure(String expected) {
+        return new AssertionError("expected " + expected + ", but recorded "
+                + events().stream()
+                        .map(event -> event.type() + " for " + event.entity())
+                        .toList());
+    }
+
+    /** Removes all events, and resets every entity's version. */
+    public synchronized void clear() {
+        recorded.clear();
+    }
+}
