@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -66,6 +67,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
     private final Map<String, Object> settings;
     private final RecordLayout layout;
     private final Duration timeout;
+    private final LongSupplier nanoTime;
     private final Function<Map<String, Object>, Producer<byte[], byte[]>> producers;
     private final TopicProbe probe;
     private final CompactionMonitor compaction;
@@ -81,6 +83,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
         this.settings =
                 ProducerSettings.complete(builder.settings, OrderedProducer.maxBlock(builder.timeout), layout.sample());
         this.timeout = builder.timeout;
+        this.nanoTime = builder.nanoTime;
         this.producers = producers;
         Map<String, Object> probeSettings = ConnectionSettings.consumer(settings, true);
         this.probe = new TopicProbe(() -> consumers.apply(probeSettings), TOPIC_GRACE);
@@ -154,7 +157,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
         }
         if (producer == null || producer.isAborted()) {
             try {
-                producer = new OrderedProducer(producers.apply(settings), layout, timeout, probe, compaction);
+                producer = new OrderedProducer(producers.apply(settings), layout, timeout, nanoTime, probe, compaction);
             } catch (KafkaException failure) {
                 Throwable reason = Objects.requireNonNullElse(failure.getCause(), failure);
                 throw new OutageException(
@@ -171,6 +174,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
         private final Map<String, Object> settings;
         private final String topic;
         private String source = "/fanout";
+        private LongSupplier nanoTime = System::nanoTime;
         private Duration timeout = Duration.ofSeconds(30);
         private @Nullable Encoding debeziumKey;
         private Encoding valueEncoding = Encoding.PLAIN;
@@ -276,6 +280,12 @@ public final class KafkaSink implements Projection, AutoCloseable {
          */
         public KafkaSink build() {
             return build(KafkaProducer::new);
+        }
+
+        /** Replaces the clock that limits the time of a call, for tests. */
+        Builder nanoTime(LongSupplier clock) {
+            this.nanoTime = clock;
+            return this;
         }
 
         KafkaSink build(Function<Map<String, Object>, Producer<byte[], byte[]>> producers) {

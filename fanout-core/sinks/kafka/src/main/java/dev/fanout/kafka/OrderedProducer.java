@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -59,6 +60,7 @@ final class OrderedProducer {
     private final Producer<byte[], byte[]> producer;
     private final RecordLayout layout;
     private final Duration timeout;
+    private final LongSupplier nanoTime;
     private final TopicProbe probe;
     private final CompactionMonitor compaction;
     private final Map<String, Integer> largestAccepted = new ConcurrentHashMap<>();
@@ -68,11 +70,13 @@ final class OrderedProducer {
             Producer<byte[], byte[]> producer,
             RecordLayout layout,
             Duration timeout,
+            LongSupplier nanoTime,
             TopicProbe probe,
             CompactionMonitor compaction) {
         this.producer = producer;
         this.layout = layout;
         this.timeout = timeout;
+        this.nanoTime = nanoTime;
         this.probe = probe;
         this.compaction = compaction;
     }
@@ -84,7 +88,7 @@ final class OrderedProducer {
 
     /** Returns the outcomes of a prefix of the batch, within the timeout. */
     List<Outcome> publish(List<Event> batch) throws InterruptedException {
-        long deadline = System.nanoTime() + timeout.toNanos();
+        long deadline = nanoTime.getAsLong() + timeout.toNanos();
         try {
             List<Outcome> outcomes = new ArrayList<>(batch.size());
             Set<String> topics = new HashSet<>();
@@ -146,7 +150,7 @@ final class OrderedProducer {
                 }
                 largestAccepted.merge(record.topic(), Math.min(size, MAX_TRUSTED_BYTES), Math::max);
             }
-            if (System.nanoTime() - lastStart > 0) {
+            if (nanoTime.getAsLong() - lastStart > 0) {
                 break;
             }
         }
@@ -237,7 +241,7 @@ final class OrderedProducer {
 
     private Outcome await(Send send, long deadline) throws InterruptedException {
         try {
-            return send.outcome().get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+            return send.outcome().get(deadline - nanoTime.getAsLong(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException | ExecutionException unanswered) {
             TimeoutException failure = new TimeoutException("no acknowledgement within " + timeout.toMillis() + " ms");
             abort(failure);

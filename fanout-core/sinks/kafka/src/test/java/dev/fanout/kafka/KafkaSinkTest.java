@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.MockProducer;
@@ -195,14 +196,16 @@ class KafkaSinkTest {
     @Test
     void events_that_a_slow_call_did_not_send_are_retried_without_a_failure() throws Exception {
         Duration timeout = Duration.ofMillis(100);
+        AtomicLong clock = new AtomicLong();
         try (KafkaSink sink = KafkaSink.builder(SETTINGS, "orders")
                 .timeout(timeout)
+                .nanoTime(clock::get)
                 .build(settings ->
                         new MockProducer<>(true, null, new ByteArraySerializer(), new ByteArraySerializer()) {
                             @Override
                             public synchronized Future<RecordMetadata> send(
                                     ProducerRecord<byte[], byte[]> record, Callback callback) {
-                                await().pollDelay(timeout).until(() -> true);
+                                clock.addAndGet(timeout.toNanos());
                                 return super.send(record, callback);
                             }
                         })) {
