@@ -152,6 +152,40 @@ public interface Queue {
     int register(List<InstanceSpec> instances);
 
     /**
+     * Registers an instance that the application's code defines, so that releases with different filters can run side by side. Call
+     * it at each start, before appending, in every process that consumes the instance, and {@linkplain Fanout#start() start} the
+     * engine.
+     *
+     * <p>Unlike {@link #register(InstanceSpec)}, this never narrows the stored declarative filter while a running node declares a
+     * wider one. The filter narrows one {@linkplain Settings#leaseLength() lease} after the last such node has ended. Meanwhile this
+     * engine's {@linkplain #consume consumers} leave the items that this filter rejects to those nodes, and keep each entity's order.
+     * The other options are overwritten.
+     *
+     * @param instance the instance's description
+     * @throws RecordsRemovedException if retention has removed records published since the instance's start time
+     * @throws CodecException if the config cannot be encoded or is not JSON
+     * @throws IllegalArgumentException if no process that can run the queue has the instance's filter function
+     */
+    default void declare(InstanceSpec instance) {
+        throw new UnsupportedOperationException("this implementation cannot declare instances");
+    }
+
+    /**
+     * {@linkplain #declare Declares} an instance, and gives every other tenant a copy before its next event is enqueued. Call it
+     * before {@link Fanout#start()} in every process that declares the queue. Consume the copies with a {@link ConsumerSpec} that
+     * names no instance.
+     *
+     * @param instance the description of one tenant's instance, usually the default tenant's
+     * @throws IllegalStateException if this process does not declare the queue
+     * @throws RecordsRemovedException if retention has removed records published since the instance's start time
+     * @throws CodecException if the config cannot be encoded or is not JSON
+     * @throws IllegalArgumentException if no process that can run the queue has the instance's filter function
+     */
+    default void declareForAllTenants(InstanceSpec instance) {
+        throw new UnsupportedOperationException("this implementation cannot declare instances");
+    }
+
+    /**
      * Removes an instance and all its items.
      *
      * @param tenant the instance's tenant

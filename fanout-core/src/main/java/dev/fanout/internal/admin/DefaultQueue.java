@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Supplier;
 
 /** Implements {@link Queue} on an engine's store. */
 public final class DefaultQueue implements Queue {
@@ -71,6 +72,34 @@ public final class DefaultQueue implements Queue {
         List<Registration> registrations = List.copyOf(last.values());
         OptionalInt added = queues().register(name, registrations);
         return (added.isPresent() ? added : queues().register(currentName(), registrations)).orElseThrow(this::unknown);
+    }
+
+    @Override
+    public void declare(InstanceSpec instance) {
+        declare(Objects.requireNonNull(instance, "instance"), false);
+    }
+
+    @Override
+    public void declareForAllTenants(InstanceSpec instance) {
+        Objects.requireNonNull(instance, "instance");
+        if (!engine.childRegistry().declaresQueue(name)) {
+            throw new IllegalStateException(
+                    "queue '" + name + "' is not declared in this process, so it would not see new"
+                            + " tenants; declare the child with queue()");
+        }
+        declare(instance, true);
+    }
+
+    private void declare(InstanceSpec instance, boolean allTenants) {
+        engine.checkNotClosed();
+        Supplier<String> checkedName = () -> {
+            engine.nodeCapabilities()
+                    .check(name, List.of(instance), engine.requireOpen().leases(), engine.isRunning());
+            return currentName();
+        };
+        if (!engine.declaredInstances().declare(name, checkedName, registration(instance), allTenants)) {
+            throw unknown();
+        }
     }
 
     private Registration registration(InstanceSpec spec) {
@@ -215,13 +244,11 @@ public final class DefaultQueue implements Queue {
             // Like the engine, the consumer waits without blocking the application. The name is not verified later.
             LOG.info("queue={} the database can't be reached; the consumer begins when it can", name);
         }
-        return engine.consumerManager()
-                .consume(
-                        current,
-                        itemUpcaster.consumer(DeliveryInterceptorDecorator.inContext(
-                                engine.engineConfig().deliveryContext(current),
-                                DeliveryInterceptorDecorator.consumer(
-                                        engine.engineConfig().fanoutInterceptorChain(), current, spec))));
+        ConsumerSpec intercepted = DeliveryInterceptorDecorator.inContext(
+                engine.engineConfig().deliveryContext(current),
+                DeliveryInterceptorDecorator.consumer(engine.engineConfig().fanoutInterceptorChain(), current, spec));
+        ConsumerSpec routed = engine.declaredInstances().consumer(name, this::currentName, intercepted);
+        return engine.consumerManager().consume(current, itemUpcaster.consumer(routed));
     }
 
     @Override

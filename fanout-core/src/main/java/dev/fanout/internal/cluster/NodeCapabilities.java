@@ -7,6 +7,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Rebuild;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.ProjectionCapabilities;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Layout;
@@ -29,7 +30,8 @@ import java.util.stream.Collectors;
  * an instance whose filter function is not registered here, children whose projection has met an unknown event, and
  * children that were reattached with a different definition. Thread-safe.
  * <p>Each node advertises its capabilities as strings: a child's name, {@code child@} if it can write generations other
- * than the first, and {@code queue(function)} for each filter function that a queue's instances may use.
+ * than the first, and {@code queue(function)} for each filter function that a queue's instances may use. Those that
+ * start with {@code ?} name the filter that it declares for a child or an instance.
  */
 public final class NodeCapabilities {
 
@@ -41,6 +43,8 @@ public final class NodeCapabilities {
     private final Set<String> withUnknownEvents = ConcurrentHashMap.newKeySet();
     private volatile Set<String> withUnknownFilters = Set.of();
     private volatile Set<String> replaced = Set.of();
+    private volatile Set<String> superseded = Set.of();
+    private volatile Set<String> declaredInstances = Set.of();
 
     /**
      * Initially assumes that this process can run every declared child.
@@ -59,6 +63,13 @@ public final class NodeCapabilities {
         names.removeAll(withUnknownFilters);
         names.removeAll(withUnknownEvents);
         names.removeAll(replaced);
+        names.removeAll(superseded);
+        childRegistry.all().stream()
+                .filter(child ->
+                        names.contains(child.name()) && (child.filter() != null || child.filterFunction() != null))
+                .forEach(child -> names.add(childFilterPrefix(child.name())
+                        + DeclaredFilter.of(child).fingerprint() + ")"));
+        names.addAll(declaredInstances);
         childRegistry.all().stream()
                 .filter(child -> ProjectionCapabilities.generations(child) != null && names.contains(child.name()))
                 .forEach(child -> names.add(generationCapability(child.name(), 1)));
@@ -66,6 +77,28 @@ public final class NodeCapabilities {
                 .filter(queue -> !replaced.contains(queue))
                 .forEach(queue -> functions.forEach(function -> names.add(filterCapability(queue, function))));
         return Set.copyOf(names);
+    }
+
+    private static String childFilterPrefix(String child) {
+        return "?" + child + "(";
+    }
+
+    /** Returns whether a node declares a child with a filter. A child without a filter is advertised by its name alone. */
+    static boolean declares(Leases.Node node, String child, DeclaredFilter filter) {
+        String prefix = childFilterPrefix(child);
+        return filter.text().isEmpty()
+                ? node.children().stream().noneMatch(capability -> capability.startsWith(prefix))
+                : node.children().contains(prefix + filter.fingerprint() + ")");
+    }
+
+    /** Sets the children that this node leaves to nodes with another filter. */
+    void superseded(Set<String> children) {
+        superseded = children;
+    }
+
+    /** Sets the capabilities that name the filters of this process's declared instances. */
+    public void declaredInstances(Set<String> capabilities) {
+        declaredInstances = Set.copyOf(capabilities);
     }
 
     /**

@@ -14,6 +14,7 @@ import dev.fanout.internal.delivery.ProjectionInvoker;
 import dev.fanout.internal.delivery.TransactionalDelivery;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.topology.RejectionGuard;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Forward;
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param spec the child's declaration
  * @param childFilter the child's own filter
  * @param pathFilter supplies that filter combined with those of the parents; throws if this process does not declare them all
+ * @param rejectionGuard decides whether a cursor may pass an event that the filter rejects
  * @param childHealth the child's recent successes and failures
  * @param forwardingTarget forwards records to the child stream; null for other kinds of child
  * @param queueDeliveryFactory creates the delivery that enqueues for instances; null unless the child is a queue
@@ -44,6 +46,7 @@ public record ChildRuntime<T>(
         ChildSpec<T> spec,
         ChildFilter childFilter,
         Supplier<ChildFilter> pathFilter,
+        RejectionGuard rejectionGuard,
         Upcasters upcasters,
         ChildHealth childHealth,
         @Nullable ForwardingTarget forwardingTarget,
@@ -66,6 +69,7 @@ public record ChildRuntime<T>(
                 spec,
                 childFilter,
                 pathFilter,
+                RejectionGuard.NONE,
                 Upcasters.NONE,
                 childHealth,
                 forwardingTarget,
@@ -84,6 +88,7 @@ public record ChildRuntime<T>(
                 spec,
                 pathFilter.get(),
                 pathFilter,
+                rejectionGuard,
                 upcasters,
                 childHealth,
                 null,

@@ -98,7 +98,7 @@ public final class CursorReporter implements HangListener {
     }
 
     /** Reports a failed attempt that is retried after {@code pause}. Tolerates a cause whose message throws. */
-    void failed(Outcome failedOutcome, long position, Duration pause) {
+    void failed(Outcome failedOutcome, @Nullable LogRecord record, long position, Duration pause) {
         failures++;
         String description = DeliveryResult.describe(failedOutcome);
         failed.add(new Failed(attachment, partition, description));
@@ -106,10 +106,14 @@ public final class CursorReporter implements HangListener {
         if (failures == 1) {
             warnThrottled(
                     "failed a delivery",
-                    "child={} partition={} position={} delivery failed and will be tried again: {}",
+                    "child={} partition={} position={}{} delivery failed and will be tried again: {}",
                     child,
                     partition,
                     position,
+                    record == null
+                            ? ""
+                            : " entity=" + record.event().entity() + " version="
+                                    + record.event().version(),
                     description,
                     cause);
         }

@@ -31,6 +31,7 @@ import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.internal.lookahead.DeliveryOrder;
 import dev.fanout.internal.lookahead.TenantLookahead;
 import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.DeferredEventException;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
@@ -170,7 +171,8 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 cursorStoreAccess.source() == RecordSourceKind.HISTORY,
                 childRuntime.upcasters(),
                 childRuntime.forwardingTarget() != null,
-                tombstoneRouter);
+                tombstoneRouter,
+                childRuntime.rejectionGuard());
         MemoryBudget memoryBudget = cursorContext.memoryBudget();
         this.parkedRedelivery = new ParkedRedelivery<>(
                 attachment,
@@ -313,6 +315,8 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
             return NextStep.NOW;
         } catch (UnknownRevisionException unknown) {
             return pausePartition(unknown.outcome());
+        } catch (DeferredEventException awaited) {
+            return NextStep.after(pacer.pause(awaited.outcome(), 1));
         } catch (UnreadableException | OutOfMemoryError cause) {
             return shrinkBatch(cause);
         } catch (RuntimeException failure) {
@@ -524,7 +528,11 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         if (failedOutcome != null && (attempt.pausesPartition() || (stalled && retryTracker.suspectsOutage()))) {
             return pausePartition(failedOutcome, failedRecord);
         }
-        report(failedOutcome == null ? plannedBatch.planner().lastFailure() : failedOutcome, stepProgress.parked());
+        BatchPlanner planner = plannedBatch.planner();
+        report(
+                failedOutcome == null ? planner.lastFailure() : failedOutcome,
+                failedOutcome == null ? planner.lastFailed() : failedRecord,
+                stepProgress.parked());
         return stalled && plannedBatch.plan().settledFromStart() == 0
                 ? retryTracker.nextStep(plannedBatch.selection().dueIn(), platform.nanoTime())
                 : NextStep.NOW;
@@ -543,10 +551,11 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         return poison;
     }
 
-    private void report(@Nullable Outcome failedOutcome, boolean parked) {
+    private void report(@Nullable Outcome failedOutcome, @Nullable LogRecord record, boolean parked) {
         if (failedOutcome != null && !parked) {
             cursorReporter.failed(
                     failedOutcome,
+                    record,
                     cursorState.position(),
                     retryTracker.nextRetryIn(platform.nanoTime()).orElse(Duration.ZERO));
         } else if (retryTracker.isEmpty()) {
@@ -562,7 +571,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     private NextStep pausePartition(Outcome failedOutcome, @Nullable LogRecord failedRecord) {
         erasureTracker.pausedBy(failedRecord);
         Duration length = pacer.pause(failedOutcome, cursorReporter.failures() + 1);
-        cursorReporter.failed(failedOutcome, cursorState.position(), length);
+        cursorReporter.failed(failedOutcome, failedRecord, cursorState.position(), length);
         return NextStep.after(length);
     }
 

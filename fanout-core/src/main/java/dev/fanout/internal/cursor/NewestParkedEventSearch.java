@@ -4,7 +4,7 @@ package dev.fanout.internal.cursor;
 import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.ChildFilterRunner;
 import dev.fanout.internal.delivery.Disposition;
-import dev.fanout.internal.upcast.UnknownRevisionException;
+import dev.fanout.internal.runtime.DeferredEventException;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked.Request;
 import java.util.HashMap;
@@ -87,9 +87,9 @@ final class NewestParkedEventSearch {
     private @Nullable Newest filter(LogRecord record) {
         Map<Long, Disposition> rejected = new HashMap<>();
         ChildFilterRunner.FilterResult result = childFilterRunner.filter(List.of(record), rejected, Set.of());
-        UnknownRevisionException unknown = result.unknownRevision();
-        if (unknown != null) {
-            return new Newest(record, unknown.outcome());
+        DeferredEventException deferral = result.deferral();
+        if (deferral != null) {
+            return new Newest(record, deferral.outcome());
         }
         if (!result.failures().isEmpty()) {
             return new Newest(record, result.failures().get(0).outcome());

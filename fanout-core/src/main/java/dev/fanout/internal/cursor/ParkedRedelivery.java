@@ -13,7 +13,7 @@ import dev.fanout.internal.delivery.ChildFilterRunner;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.Disposition;
-import dev.fanout.internal.upcast.UnknownRevisionException;
+import dev.fanout.internal.runtime.DeferredEventException;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
@@ -260,8 +260,8 @@ final class ParkedRedelivery<T> {
             ChildFilterRunner.FilterFailure first = result.failures().get(0);
             return new FilteredPage(result.examined().subList(0, first.index()), filtered, first.outcome());
         }
-        UnknownRevisionException unknown = result.unknownRevision();
-        return new FilteredPage(result.examined(), filtered, unknown == null ? null : unknown.outcome());
+        DeferredEventException deferral = result.deferral();
+        return new FilteredPage(result.examined(), filtered, deferral == null ? null : deferral.outcome());
     }
 
     private static Parking freeing(Freed freed) {

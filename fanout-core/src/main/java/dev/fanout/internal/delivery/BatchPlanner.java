@@ -2,7 +2,7 @@
 package dev.fanout.internal.delivery;
 
 import dev.fanout.Outcome;
-import dev.fanout.internal.upcast.UnknownRevisionException;
+import dev.fanout.internal.runtime.DeferredEventException;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
@@ -32,6 +32,7 @@ public final class BatchPlanner {
     private final BatchPlan plan;
     private final boolean fullyFiltered;
     private @Nullable Outcome lastFailure;
+    private @Nullable LogRecord lastFailed;
 
     /**
      * Plans the selected records.
@@ -39,7 +40,7 @@ public final class BatchPlanner {
      * @param batchSize how many leading records form the batch
      * @param latestOnly whether to skip an event that a newer one in the batch supersedes
      * @param begun the start of the step, in monotonic nanoseconds
-     * @throws UnknownRevisionException if this process does not know the first record's revision
+     * @throws DeferredEventException if this process leaves the first record to another release
      */
     public BatchPlanner(
             List<LogRecord> records,
@@ -58,9 +59,9 @@ public final class BatchPlanner {
         retryTracker.inBackoff(begun).forEach(entity -> deferredFrom.put(entity, 0L));
         ChildFilterRunner.FilterResult filtered = filter(records);
         List<LogRecord> seen = filtered.examined();
-        UnknownRevisionException unknown = filtered.unknownRevision();
-        if (unknown != null && seen.isEmpty()) {
-            throw unknown;
+        DeferredEventException deferral = filtered.deferral();
+        if (deferral != null && seen.isEmpty()) {
+            throw deferral;
         }
         this.fullyFiltered = seen.size() == records.size();
         this.plan = new BatchPlan(seen, batchSize, settled, gatesOf(seen), this::isDeferred, latestOnly);
@@ -74,6 +75,11 @@ public final class BatchPlanner {
     /** Returns the filter's last failure, or null. */
     public @Nullable Outcome lastFailure() {
         return lastFailure;
+    }
+
+    /** Returns the record on which the filter last failed, or null. */
+    public @Nullable LogRecord lastFailed() {
+        return lastFailed;
     }
 
     /** Returns the records settled ahead of the cursor before this step, by position. */
@@ -144,6 +150,7 @@ public final class BatchPlanner {
                     && one.record().event().version() > gate.version()) {
                 retryTracker.failed(one.record(), one.outcome(), platform.nanoTime());
                 lastFailure = one.outcome();
+                lastFailed = one.record();
             }
         }
     }

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.delivery;
 
+import dev.fanout.Event;
 import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.CallWatchdog;
+import dev.fanout.internal.runtime.DeferredEventException;
 import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.topology.RejectionGuard;
 import dev.fanout.internal.upcast.UnknownRevisionException;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Cursors.Aside;
@@ -28,6 +31,7 @@ public final class ChildFilterRunner {
 
     private final ChildFilter childFilter;
     private final Supplier<ChildFilter> pathFilter;
+    private final RejectionGuard rejectionGuard;
     private final ProjectionInvoker projectionInvoker;
     private final boolean isBackfill;
     private final Upcasters upcasters;
@@ -49,7 +53,15 @@ public final class ChildFilterRunner {
             boolean isBackfill,
             Upcasters upcasters,
             boolean isForwarding) {
-        this(childFilter, pathFilter, projectionInvoker, isBackfill, upcasters, isForwarding, null);
+        this(
+                childFilter,
+                pathFilter,
+                projectionInvoker,
+                isBackfill,
+                upcasters,
+                isForwarding,
+                null,
+                RejectionGuard.NONE);
     }
 
     /** Creates a filter runner that also passes the tombstones of erased entities that the child may hold. */
@@ -60,10 +72,12 @@ public final class ChildFilterRunner {
             boolean isBackfill,
             Upcasters upcasters,
             boolean isForwarding,
-            @Nullable ChildTombstoneRouter tombstoneRouter) {
+            @Nullable ChildTombstoneRouter tombstoneRouter,
+            RejectionGuard rejectionGuard) {
         this.tombstoneRouter = childFilter.acceptsAll() ? null : tombstoneRouter;
         this.childFilter = childFilter;
         this.pathFilter = pathFilter;
+        this.rejectionGuard = rejectionGuard;
         this.projectionInvoker = projectionInvoker;
         this.isBackfill = isBackfill;
         this.upcasters = upcasters;
@@ -79,12 +93,12 @@ public final class ChildFilterRunner {
      * @param examined the examined prefix of the input, in which the accepted records are upcast. It ends at a record
      *     on which the filter timed out: the next may take as long, and shutdown or a lost lease must not wait for them all
      * @param failures the filter's failures, at most one per entity
-     * @param unknownRevision set if the prefix ends before a record whose revision this process does not know
+     * @param deferral set if the prefix ends before a record that this process leaves to another release
      */
     public record FilterResult(
             List<LogRecord> examined,
             List<FilterFailure> failures,
-            @Nullable UnknownRevisionException unknownRevision) {}
+            @Nullable DeferredEventException deferral) {}
 
     /**
      * Returns whether events behind a parked one are filtered only on requeue. False for a history, which contains
@@ -111,17 +125,19 @@ public final class ChildFilterRunner {
         List<LogRecord> examined = new ArrayList<>(records);
         Set<Long> skipped = new HashSet<>(deferred);
         List<FilterFailure> failures = new ArrayList<>();
+        RejectionGuard.Check check = null;
         try (CallWatchdog callWatchdog = projectionInvoker.callWatchdog()) {
             for (int i = 0; i < records.size(); i++) {
                 LogRecord record = records.get(i);
                 if (settled.containsKey(record.position()) || skipped.contains(record.entityNo())) {
                     continue;
                 }
+                boolean rejected = false;
                 try {
                     ChildFilter filter = isLeftByRebuild(record) ? pathFilter.get() : childFilter;
                     LogRecord accepted = bypassesFilter(record, filter) ? record : accept(record, filter, callWatchdog);
                     if (accepted == null) {
-                        settled.put(record.position(), Disposition.FILTERED);
+                        rejected = true;
                     } else {
                         examined.set(i, accepted);
                         if (tombstoneRouter != null) {
@@ -137,6 +153,17 @@ public final class ChildFilterRunner {
                         return new FilterResult(examined.subList(0, i + 1), failures, null);
                     }
                 }
+                // MUST stay outside the try block: a failure of the store is no failure of the event.
+                if (rejected) {
+                    check = check == null ? rejectionGuard.begin() : check;
+                    if (!mayPass(record.event(), check)) {
+                        return new FilterResult(
+                                examined.subList(0, i),
+                                failures,
+                                new DeferredEventException("the filter of another release accepts the event"));
+                    }
+                    settled.put(record.position(), Disposition.FILTERED);
+                }
             }
         }
         return new FilterResult(examined, failures, null);
@@ -144,6 +171,15 @@ public final class ChildFilterRunner {
 
     private boolean bypassesFilter(LogRecord record, ChildFilter filter) {
         return record.event().erased() && (tombstoneRouter == null || tombstoneRouter.bypassesFilter(record, filter));
+    }
+
+    private boolean mayPass(Event rejected, RejectionGuard.Check check) {
+        if (rejected.erased()) {
+            return true;
+        }
+        return upcasters.affects(rejected)
+                ? check.allows(upcasters.finalType(rejected), null)
+                : check.allows(rejected.type(), rejected);
     }
 
     /** Returns the record to deliver, or null if the filter rejects it. */

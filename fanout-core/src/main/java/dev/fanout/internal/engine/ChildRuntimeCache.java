@@ -4,7 +4,9 @@ package dev.fanout.internal.engine;
 import dev.fanout.ChildSpec;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.internal.append.AppendRoutingTable;
+import dev.fanout.internal.cluster.FilterRollout;
 import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.consumer.DeclaredInstances;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.ForwardingTarget;
 import dev.fanout.internal.delivery.ChildHealth;
@@ -35,6 +37,8 @@ final class ChildRuntimeCache<T> {
     private final Supplier<Layout> layout;
     private final Consumer<WakeSource> appended;
     private final Runnable unknownFilterHandler;
+    private final FilterRollout filterRollout;
+    private final DeclaredInstances declaredInstances;
     private final Map<String, CachedRuntime<T>> runtimes = new ConcurrentHashMap<>();
 
     private record CachedRuntime<T>(Resource.PartitionResource<T> child, ChildRuntime<T> childRuntime) {
@@ -61,13 +65,17 @@ final class ChildRuntimeCache<T> {
             ChildRegistry<T> childRegistry,
             Supplier<Layout> layout,
             Consumer<WakeSource> appended,
-            Runnable unknownFilterHandler) {
+            Runnable unknownFilterHandler,
+            FilterRollout filterRollout,
+            DeclaredInstances declaredInstances) {
         this.store = store;
         this.engineConfig = engineConfig;
         this.childRegistry = childRegistry;
         this.layout = layout;
         this.appended = appended;
         this.unknownFilterHandler = unknownFilterHandler;
+        this.filterRollout = filterRollout;
+        this.declaredInstances = declaredInstances;
     }
 
     ChildRuntime<T> of(Resource.PartitionResource<T> child) {
@@ -98,6 +106,7 @@ final class ChildRuntimeCache<T> {
                 generationSpec,
                 engineConfig.childFilter(spec),
                 pathFilter,
+                filterRollout.guard(spec),
                 engineConfig.upcasters(),
                 new ChildHealth(),
                 forwardingTarget(spec),
@@ -130,6 +139,7 @@ final class ChildRuntimeCache<T> {
                 engineConfig.memoryBudget(),
                 engineConfig.listener(),
                 unknownFilterHandler,
+                records -> declaredInstances.beforeEnqueue(queue.child(), records),
                 engineConfig.warnings());
     }
 }

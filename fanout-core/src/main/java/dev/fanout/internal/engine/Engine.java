@@ -9,8 +9,10 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.AppendRoutingTable;
+import dev.fanout.internal.cluster.FilterRollout;
 import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.consumer.ConsumerManager;
+import dev.fanout.internal.consumer.DeclaredInstances;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.lag.LagMonitor;
 import dev.fanout.internal.runtime.AsyncCalls;
@@ -60,6 +62,8 @@ public final class Engine<T> {
     private final EngineConfig<T> engineConfig;
     private final ChildRegistry<T> childRegistry;
     private final NodeCapabilities nodeCapabilities;
+    private final FilterRollout filterRollout;
+    private final DeclaredInstances declaredInstances;
     private final Declaration declaration;
     private final Platform platform;
     private final DatabaseOutageTracker databaseOutageTracker;
@@ -107,6 +111,14 @@ public final class Engine<T> {
         Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
         this.databaseOutageTracker = new DatabaseOutageTracker(platform, backoff, listener);
         this.opening = new WorkerRunner(platform, new OpenWorker(), databaseOutageTracker);
+        this.filterRollout = new FilterRollout(store, childRegistry, nodeCapabilities, engineConfig.settings());
+        this.declaredInstances = new DeclaredInstances(
+                store,
+                engineConfig.settings(),
+                nodeCapabilities,
+                this::isRunning,
+                filterRollout::alive,
+                databaseOutageTracker);
         this.consumerManager = new ConsumerManager(
                 store,
                 engineConfig.settings(),
@@ -229,6 +241,7 @@ public final class Engine<T> {
         if (isDue()) {
             store.checkMayRun();
             nodeCapabilities.refresh();
+            filterRollout.starting();
             layoutCache.current(null).ifPresent(this::run);
         }
     }
@@ -244,6 +257,8 @@ public final class Engine<T> {
                     engineConfig,
                     childRegistry,
                     nodeCapabilities,
+                    filterRollout,
+                    declaredInstances,
                     layout,
                     databaseOutageTracker,
                     notificationRouter.waiterRegistry(),
@@ -255,6 +270,7 @@ public final class Engine<T> {
                 lagMonitor.reset();
             }
             node.start();
+            declaredInstances.setPaused(false);
             notificationRouter.attach(node);
             LOG.info(
                     "fanout started node={} streams={} children={}",
@@ -285,6 +301,7 @@ public final class Engine<T> {
 
     private synchronized @Nullable LocalNode<T> withdrawStart() {
         started = false;
+        declaredInstances.setPaused(true);
         return running;
     }
 
@@ -347,6 +364,7 @@ public final class Engine<T> {
         // MUST NOT await the consumers first: the node would take new work meanwhile, and have no time left to release
         // its leases.
         consumerManager.end();
+        declaredInstances.close();
         boolean inTime = node == null || node.stop(deadline, store.wakes()::stop);
         inTime &= consumerManager.stop(deadline);
         long left = Math.max(deadline - platform.nanoTime(), SHUTDOWN_GRACE.toNanos());
@@ -420,6 +438,7 @@ public final class Engine<T> {
 
     /** Registers the declarations again, as a restart would: the backup may be older than a stream or a child. */
     private void afterRestore() {
+        declaredInstances.invalidate();
         invalidateCaches();
         try {
             layoutCache.opened(store.open(declaration));
@@ -482,6 +501,10 @@ public final class Engine<T> {
     public Status status() {
         requireOpen();
         return lagMonitor.read();
+    }
+
+    public DeclaredInstances declaredInstances() {
+        return declaredInstances;
     }
 
     public NodeCapabilities nodeCapabilities() {

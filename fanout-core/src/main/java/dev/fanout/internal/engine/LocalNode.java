@@ -5,6 +5,7 @@ import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.Settings;
 import dev.fanout.internal.await.WaiterRegistry;
+import dev.fanout.internal.cluster.FilterRollout;
 import dev.fanout.internal.cluster.LeasableResources;
 import dev.fanout.internal.cluster.Membership;
 import dev.fanout.internal.cluster.NodeCapabilities;
@@ -12,6 +13,7 @@ import dev.fanout.internal.cluster.Reconciler;
 import dev.fanout.internal.cluster.Reconciler.Job;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cluster.RevokedLeaseTracker;
+import dev.fanout.internal.consumer.DeclaredInstances;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.lag.LagMonitor;
 import dev.fanout.internal.log.LogCache;
@@ -47,6 +49,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final NodeContext<T> context;
     private final ChildRegistry<T> childRegistry;
     private final NodeCapabilities nodeCapabilities;
+    private final FilterRollout filterRollout;
     private final Membership membership;
     private final Reconciler reconciler;
     private final WorkerRunner heartbeat;
@@ -69,6 +72,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             EngineConfig<T> engineConfig,
             ChildRegistry<T> childRegistry,
             NodeCapabilities nodeCapabilities,
+            FilterRollout filterRollout,
+            DeclaredInstances declaredInstances,
             Layout layout,
             DatabaseOutageTracker databaseOutageTracker,
             WaiterRegistry waiterRegistry,
@@ -80,6 +85,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         FanoutListener listener = engineConfig.listener();
         this.childRegistry = childRegistry;
         this.nodeCapabilities = nodeCapabilities;
+        this.filterRollout = filterRollout;
         this.leasableResources = new LeasableResources<>(layout, childRegistry.all(), 0);
         this.membership =
                 new Membership(store.leases(), settings, platform, engineConfig.nodeName(), nodeCapabilities::names);
@@ -101,7 +107,14 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.housekeeping = new Housekeeping<>(context, childRegistry, onRestore);
         this.erasureMonitor = new ErasureMonitor(store, settings, onErasure, this::notifyWorkersOfErasure);
         ChildRuntimeCache<T> childRuntimeCache = new ChildRuntimeCache<>(
-                store, engineConfig, childRegistry, this::layout, this::appended, this::refreshCapabilities);
+                store,
+                engineConfig,
+                childRegistry,
+                this::layout,
+                this::appended,
+                this::refreshCapabilities,
+                filterRollout,
+                declaredInstances);
         CursorContext cursorContext = new CursorContext(
                 new LogCache(settings),
                 engineConfig.memoryBudget(),
@@ -116,6 +129,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     }
 
     void start() {
+        filterRollout.onChange(this::changed);
         membership.onJoined(this::reconcileSoon);
         heartbeat.signal();
         monitoring.signal();
@@ -338,6 +352,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         if (nodeCapabilities.hasUnknownFilters()) { // the whole queue may be waiting for an instance to change
             refreshCapabilities();
         }
+        filterRollout.onSurvey(survey.layout(), alive, membership.isWithdrawn());
         cursors.onSurvey(survey);
         housekeeping.executeRebuildRequests(survey.requestedRebuilds());
     }
@@ -345,6 +360,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     @Override
     public void sweep() {
         refreshCapabilities();
+        filterRollout.sweep();
         housekeeping.sweep();
         erasureMonitor.sweep();
     }

@@ -136,6 +136,7 @@ final class QueueDelivery<T> implements BatchDelivery<T> {
 
     @Override
     public List<CallResult> deliver(BatchPlan plan, List<Due> events, CheckpointBuilder checkpointBuilder) {
+        deliveryFactory.beforeEnqueue().accept(events.stream().map(Due::record).toList());
         if (!refresh()) {
             Outcome later = Outcome.retry(deliveryFactory.settings().reconcileInterval());
             return List.of(new CallResult(events, new DeliveryResult(List.of(later), false)));

@@ -12,13 +12,17 @@ import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
+import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The state that all partitions of a queue share on one node.
  *
  * @param partitions the number of partitions of the queue's stream
  * @param unknownFilterHandler called when instances use filter functions that are not registered here
+ * @param beforeEnqueue receives the records that the cursor is about to enqueue, and may register instances for them
  * @param warnings limits warnings that can occur once per entity or instance
  */
 public record QueueDeliveryFactory(
@@ -30,6 +34,7 @@ public record QueueDeliveryFactory(
         MemoryBudget memoryBudget,
         FanoutListener listener,
         Runnable unknownFilterHandler,
+        Consumer<List<LogRecord>> beforeEnqueue,
         WarningThrottle warnings)
         implements BatchDelivery.Factory {
 

@@ -57,7 +57,7 @@ public final class DeclarationMapper {
     }
 
     /** Returns JSON: the declarative filter, the function's name, or an array of both. */
-    private static @Nullable String filter(ChildSpec<?> child) {
+    static @Nullable String filter(ChildSpec<?> child) {
         Filter declarative = child.filter();
         String function = child.filterFunction() == null ? null : "\"" + child.filterFunction() + "\"";
         if (declarative == null || function == null) {

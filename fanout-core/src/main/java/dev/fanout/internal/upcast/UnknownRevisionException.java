@@ -2,11 +2,11 @@
 package dev.fanout.internal.upcast;
 
 import dev.fanout.Event;
-import dev.fanout.FanoutException;
 import dev.fanout.Outcome;
+import dev.fanout.internal.runtime.DeferredEventException;
 
 /** Thrown for an event whose revision is newer than this process knows. */
-public final class UnknownRevisionException extends FanoutException {
+public final class UnknownRevisionException extends DeferredEventException {
 
     private static final long serialVersionUID = 1L;
 
@@ -17,6 +17,7 @@ public final class UnknownRevisionException extends FanoutException {
     }
 
     /** Returns the outcome that leaves the event to another process. */
+    @Override
     public Outcome outcome() {
         return Outcome.unknown(String.valueOf(getMessage()));
     }

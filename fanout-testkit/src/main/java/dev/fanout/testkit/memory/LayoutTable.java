@@ -35,12 +35,13 @@ final class LayoutTable {
 
     private final Map<String, Stream> streams = new TreeMap<>();
     private final Map<String, Stored> children = new TreeMap<>();
-    private final Map<String, Optional<String>> filters = new TreeMap<>();
     private final Map<Integer, Boolean> missed = new TreeMap<>();
     /** The sealed partition set that an attachment reads, by attachment number. */
     private final Map<Integer, Integer> barriers = new TreeMap<>();
     /** The timeline in which each incarnation began. */
     private final NavigableMap<Integer, Integer> timelines = new TreeMap<>(Map.of(0, 1));
+
+    final FilterHistoryTable filters;
 
     private final UndoLog undoLog;
     private final Sequence streamNumbers;
@@ -50,6 +51,7 @@ final class LayoutTable {
 
     LayoutTable(UndoLog undoLog) {
         this.undoLog = undoLog;
+        this.filters = new FilterHistoryTable(undoLog);
         this.streamNumbers = undoLog.sequence(1, UndoLog.AHEAD);
         this.attachmentNumbers = undoLog.sequence(1, UndoLog.AHEAD);
     }
@@ -174,7 +176,7 @@ final class LayoutTable {
         }
         if (known.state() != State.DETACHED) {
             update(known, child);
-            keepFilter(child);
+            filters.declare(child.name(), child.filter());
         }
         return Optional.empty();
     }
@@ -185,8 +187,7 @@ final class LayoutTable {
         Stored known = children.get(child.name());
         if (known != null && known.state() != State.DETACHED) {
             update(known, child);
-            DeclarationChanges.checkFilter(
-                    child, filters.getOrDefault(child.name(), Optional.empty()).orElse(null));
+            DeclarationChanges.checkFilter(child, filters.current(child.name()));
             return Optional.empty();
         }
         layout().checkTree(List.of(child));
@@ -211,7 +212,7 @@ final class LayoutTable {
                 false,
                 before == null ? Set.of() : before.attachment().formerNames());
         undoLog.put(children, child.name(), new Stored(attachment, State.ATTACHED, false));
-        keepFilter(child);
+        filters.begin(child.name(), child.filter());
         return attachment;
     }
 
@@ -287,10 +288,6 @@ final class LayoutTable {
         }
     }
 
-    private void keepFilter(Declaration.Child child) {
-        undoLog.put(filters, child.name(), Optional.ofNullable(child.filter()));
-    }
-
     /** Returns a child, and a generation of it that is being backfilled. */
     List<Stored> generations(String child) {
         return children().stream()
@@ -315,7 +312,7 @@ final class LayoutTable {
                                     attachment, Attachment.copyOf(newName, attachment.generation()), Set.of())
                             : AttachmentCopies.named(attachment, newName, formerNames));
         }
-        undoLog.put(filters, newName, filters.getOrDefault(child, Optional.empty()));
+        filters.rename(child, newName);
     }
 
     /** Reserves a declared former name that was never stored. */

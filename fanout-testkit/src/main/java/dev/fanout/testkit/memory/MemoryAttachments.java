@@ -2,6 +2,7 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
+import dev.fanout.internal.topology.FilterHistories;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.DeclarationChanges;
@@ -11,6 +12,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Upstream;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +25,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Implements {@link Attachments} in memory. */
-final class MemoryAttachments implements Attachments {
+final class MemoryAttachments implements Attachments, FilterHistories {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -38,6 +40,35 @@ final class MemoryAttachments implements Attachments {
     @Override
     public List<Stored> all() {
         return nodeConnection.read(() -> database.layout.children());
+    }
+
+    @Override
+    public Map<String, FilterHistory> filterHistories(Collection<String> children) {
+        return nodeConnection.read(() -> database.layout.filters.changed(children.stream()
+                .filter(child -> database.layout
+                        .child(child)
+                        .filter(stored -> stored.state() != State.DETACHED)
+                        .isPresent())
+                .toList()));
+    }
+
+    @Override
+    public void updateFilterHistory(
+            String child, Set<String> added, Set<String> removed, String replaced, String replacement) {
+        nodeConnection.write(() -> {
+            database.layout.filters.update(child, added, removed, replaced, replacement);
+            return true;
+        });
+    }
+
+    @Override
+    public void markIncomplete(int attachment) {
+        nodeConnection.write(() -> {
+            database.layout.layout().attachments().stream()
+                    .filter(one -> one.no() == attachment)
+                    .forEach(database.layout::markLoss);
+            return true;
+        });
     }
 
     @Override

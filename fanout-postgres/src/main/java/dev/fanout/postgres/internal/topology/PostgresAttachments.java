@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.topology;
 
 import dev.fanout.EntityRef;
+import dev.fanout.internal.topology.FilterHistories;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
@@ -18,7 +19,11 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /**
  * Attaches, pauses and detaches children, and deletes the rows that they leave behind.
@@ -27,7 +32,7 @@ import java.util.List;
  * the detached row with one that has a new attachment number. Old cursors, gates and parked events keep the old number
  * and are never read again. A worker that still uses it is fenced by the raised token and the ended epoch.
  */
-public final class PostgresAttachments implements Attachments {
+public final class PostgresAttachments implements Attachments, FilterHistories {
 
     private static final List<String> SWEEPS = List.of(
             "topology/sweep-cursors",
@@ -66,6 +71,53 @@ public final class PostgresAttachments implements Attachments {
     @Override
     public List<Stored> all() {
         return connectionRunner.autocommit("reading children", layoutRegistry::children);
+    }
+
+    @Override
+    public Map<String, FilterHistory> filterHistories(Collection<String> children) {
+        return connectionRunner.autocommit("reading filter histories", connection -> {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.get("topology/read-filter-histories"))) {
+                Parameters.of(statement).add(children.toArray(String[]::new));
+                try (ResultSet rows = statement.executeQuery()) {
+                    Map<String, FilterHistory> histories = new HashMap<>();
+                    while (rows.next()) {
+                        List<String> filters =
+                                List.of((String[]) rows.getArray(3).getArray());
+                        Set<String> notes = Set.of((String[]) rows.getArray(4).getArray());
+                        histories.put(rows.getString(1), new FilterHistory(rows.getString(2), filters, notes));
+                    }
+                    return histories;
+                }
+            }
+        });
+    }
+
+    @Override
+    public void updateFilterHistory(
+            String child, Set<String> added, Set<String> removed, String replaced, String replacement) {
+        connectionRunner.transaction("updating the filter history of " + child, connection -> {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(statements.get("topology/update-filter-history"))) {
+                Parameters.of(statement)
+                        .add(added.toArray(String[]::new))
+                        .add(removed.toArray(String[]::new))
+                        .add(replaced)
+                        .add(replacement)
+                        .add(child);
+                return statement.executeUpdate();
+            }
+        });
+    }
+
+    @Override
+    public void markIncomplete(int attachment) {
+        connectionRunner.transaction("marking a child for a rebuild", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/mark-rebuild"))) {
+                Parameters.of(statement).add(attachment);
+                return statement.executeUpdate();
+            }
+        });
     }
 
     @Override

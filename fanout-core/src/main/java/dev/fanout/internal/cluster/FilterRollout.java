@@ -1,0 +1,316 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cluster;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Event;
+import dev.fanout.Settings;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.internal.topology.DeclaredFilter;
+import dev.fanout.internal.topology.FilterHistories;
+import dev.fanout.internal.topology.FilterHistories.FilterHistory;
+import dev.fanout.internal.topology.RejectionGuard;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.Platform;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps events from being lost while nodes declare different filters for one child. Thread-safe.
+ *
+ * <p>A process stores its filter when it is built, and so before it can append. A cursor reads the stored filters after it has read
+ * a batch, and before it passes a rejected event. If another filter accepts the event, one of these happens:
+ *
+ * <ol>
+ *   <li>A live node has that filter and takes precedence. This node leaves the child to it for as long as it lives.
+ *   <li>The filter is newer or was declared last, and no node has it. The partition waits for one lease, which covers a process that
+ *       is starting. If the filter has never run, as when appending processes are deployed first, it waits for {@code undecidedFor}.
+ *   <li>Otherwise the handler was removed, or its release was rolled back. The cursor passes the event, and leaves a note. A node
+ *       that later wants the event finds the note, and marks the child as needing a rebuild.
+ * </ol>
+ *
+ * <p>A filter takes precedence over one that it covers. If neither covers the other, the newer one does.
+ */
+public final class FilterRollout {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(FilterRollout.class);
+
+    /** Prefix of the note that a node has run with a filter. */
+    private static final String RAN = "ran ";
+    /** Prefix of the note that a filter has missed events. */
+    private static final String MISSED = "missed ";
+    /** Prefix of the note that events of a type were missed, which also concerns filters that are declared later. */
+    private static final String MISSED_TYPE = "type ";
+
+    private static final int MAX_NOTES = 256;
+    private static final String PROBLEM = "filter_rollout";
+    private static final Duration PROBLEM_VALIDITY = Duration.ofDays(1);
+
+    private final Store<?> store;
+    private final @Nullable FilterHistories histories;
+    private final ChildRegistry<?> children;
+    private final NodeCapabilities capabilities;
+    private final Settings settings;
+    private final Platform platform;
+    private final Map<String, DeclaredFilter> parsed = new ConcurrentHashMap<>();
+    /** The filter to whose nodes this node has left a child. */
+    private final Map<String, DeclaredFilter> leftTo = new ConcurrentHashMap<>();
+    /** Since when a child has waited for a node with a filter. */
+    private final Map<Awaited, Long> waitingSince = new ConcurrentHashMap<>();
+
+    private volatile Layout layout = new Layout(List.of(), List.of());
+    private volatile List<Node> alive = List.of();
+    private volatile Set<Set<String>> reviewed = Set.of();
+    private volatile Runnable onChange = () -> {};
+
+    /** A filter that starts to run is awaited anew, because its node has yet to join. */
+    private record Awaited(String child, DeclaredFilter filter, boolean notDeployedYet) {}
+
+    public FilterRollout(Store<?> store, ChildRegistry<?> children, NodeCapabilities capabilities, Settings settings) {
+        this.store = store;
+        this.histories = store.attachments() instanceof FilterHistories supported ? supported : null;
+        this.children = children;
+        this.capabilities = capabilities;
+        this.settings = settings;
+        this.platform = store.platform();
+    }
+
+    /** Sets the action to run when this node leaves a child to others, or takes part again. */
+    public void onChange(Runnable action) {
+        onChange = action;
+    }
+
+    /** Returns the live nodes as of the last survey. */
+    public List<Node> alive() {
+        return alive;
+    }
+
+    /** Notes that this process's filters have run. MUST precede joining, so that a node that ends at once is not awaited for long. */
+    public void starting() {
+        waitingSince.clear();
+        reviewed = Set.of();
+        for (Rollout rollout : read(children.all())) {
+            if (!rollout.hasNote(RAN, rollout.own)) {
+                rollout.update(Set.of(RAN + rollout.own.fingerprint()), Set.of(), rollout.own);
+            }
+        }
+    }
+
+    /** Takes part again in the children whose preferred nodes are gone, and reviews the histories if the nodes have changed. */
+    public void onSurvey(Layout now, List<Node> nodes, boolean stopping) {
+        layout = now;
+        alive = nodes;
+        waitingSince.keySet().removeIf(awaited -> isLive(awaited.child(), awaited.filter()));
+        if (leftTo.entrySet().removeIf(entry -> !isLive(entry.getKey(), entry.getValue()))) {
+            publish();
+        }
+        Set<Set<String>> advertised = nodes.stream().map(Node::children).collect(Collectors.toSet());
+        if (!stopping && !advertised.equals(reviewed)) {
+            read(children.all()).forEach(Rollout::review);
+            reviewed = advertised;
+        }
+    }
+
+    /** Makes the next survey review the histories, to find a note that was written while this node joined. */
+    public void sweep() {
+        reviewed = Set.of();
+    }
+
+    /** Returns the guard for a child's cursors. */
+    public RejectionGuard guard(ChildSpec<?> child) {
+        return () -> {
+            List<Rollout> found = read(List.of(child));
+            return found.isEmpty() ? RejectionGuard.NONE.begin() : found.get(0);
+        };
+    }
+
+    private List<Rollout> read(List<? extends ChildSpec<?>> specs) {
+        FilterHistories source = histories;
+        if (source == null || specs.isEmpty()) {
+            return List.of();
+        }
+        Map<String, FilterHistory> stored =
+                source.filterHistories(specs.stream().map(ChildSpec::name).toList());
+        return specs.stream()
+                .flatMap(spec ->
+                        Stream.ofNullable(stored.get(spec.name())).map(history -> new Rollout(source, spec, history)))
+                .toList();
+    }
+
+    private synchronized void publish() {
+        capabilities.superseded(Set.copyOf(leftTo.keySet()));
+        onChange.run();
+    }
+
+    /** Returns whether a live node can run a child and declares the filter. */
+    private boolean isLive(String child, DeclaredFilter filter) {
+        Layout now = layout;
+        return now.attachment(child).stream()
+                .map(attachment -> NodeCapabilities.requiredToRun(attachment, now))
+                .anyMatch(needs -> alive.stream()
+                        .anyMatch(node ->
+                                node.children().containsAll(needs) && NodeCapabilities.declares(node, child, filter)));
+    }
+
+    /** One reading of a child's history. Not thread-safe. */
+    private final class Rollout implements RejectionGuard.Check {
+
+        private final FilterHistories source;
+        private final String child;
+        private final DeclaredFilter own;
+        private final List<String> order;
+        private final List<DeclaredFilter> others;
+        private final Set<String> notes;
+        private String current;
+
+        Rollout(FilterHistories source, ChildSpec<?> spec, FilterHistory history) {
+            this.source = source;
+            this.child = spec.name();
+            this.own = DeclaredFilter.of(spec);
+            this.order = history.filters();
+            this.others = order.stream()
+                    .filter(text -> !text.equals(own.text()))
+                    .map(text -> parsed.computeIfAbsent(text, DeclaredFilter::parse))
+                    .toList();
+            this.notes = new HashSet<>(history.notes());
+            this.current = history.current();
+        }
+
+        @Override
+        public boolean allows(String type, @Nullable Event event) {
+            List<DeclaredFilter> accepting = others.stream()
+                    .filter(other -> other.mayAccept(type, event, own))
+                    .toList();
+            for (DeclaredFilter other : accepting) {
+                if (takesPrecedence(other) && isLive(child, other)) {
+                    leaveTo(other, type);
+                    return false;
+                }
+            }
+            if (accepting.stream().anyMatch(other -> isExpected(other) && waitsFor(other, type))) {
+                return false;
+            }
+            accepting.forEach(other -> noteMissed(other, type));
+            return true;
+        }
+
+        private boolean isNewer(DeclaredFilter other) {
+            return order.indexOf(other.text()) > order.indexOf(own.text());
+        }
+
+        private boolean takesPrecedence(DeclaredFilter other) {
+            return !own.covers(other) && (other.covers(own) || isNewer(other));
+        }
+
+        private boolean isExpected(DeclaredFilter other) {
+            return takesPrecedence(other)
+                    && (current.equals(other.text()) || (isNewer(other) && !hasNote(MISSED, other)));
+        }
+
+        private boolean hasNote(String prefix, DeclaredFilter filter) {
+            return notes.contains(prefix + filter.fingerprint());
+        }
+
+        private void leaveTo(DeclaredFilter other, String type) {
+            if (leftTo.put(child, other) == null) {
+                LOG.info("child={} is left to the nodes whose filter accepts type={}", child, type);
+                publish();
+            }
+        }
+
+        private boolean waitsFor(DeclaredFilter other, String type) {
+            // The first filter ran before there was a history to note that in.
+            boolean notDeployedYet = current.equals(other.text()) && !hasNote(RAN, other) && order.indexOf(current) > 0;
+            Duration limit = notDeployedYet ? settings.undecidedFor() : settings.leaseLength();
+            long now = platform.nanoTime();
+            Long since = waitingSince.putIfAbsent(new Awaited(child, other, notDeployedYet), now);
+            if (since == null) {
+                LOG.info("child={} waits up to {} for a node whose filter accepts type={}", child, limit, type);
+            }
+            return since == null || now - since < limit.toNanos();
+        }
+
+        /** MUST precede the checkpoint that passes the event. */
+        private void noteMissed(DeclaredFilter other, String type) {
+            Set<String> added = new HashSet<>(Set.of(MISSED + other.fingerprint()));
+            if (!own.declarative().passesType(type) && notes.size() < MAX_NOTES) {
+                added.add(MISSED_TYPE + type);
+            }
+            boolean awaited = isExpected(other);
+            if (awaited) {
+                report(
+                        "a process declared a filter that accepts events of type '" + type
+                                + "', but no node runs with it." + " The child now filters these events",
+                        "Nothing, if that release was rolled back for good. Otherwise deploy it, and rebuild the child");
+            }
+            if (awaited || !notes.containsAll(added)) {
+                // The other filter ceases to be the current one, so that the next process that declares it is awaited
+                // again.
+                update(added, awaited ? Set.of(RAN + other.fingerprint()) : Set.of(), awaited ? other : own);
+            }
+            waitingSince
+                    .keySet()
+                    .removeIf(one -> one.child().equals(child) && one.filter().equals(other));
+        }
+
+        /** Marks the child if this node is to run it, and wants events that it has missed. */
+        void review() {
+            if (!isLive(child, own) || others.stream().anyMatch(one -> takesPrecedence(one) && isLive(child, one))) {
+                return;
+            }
+            Set<String> wanted = notes.stream().filter(this::isWanted).collect(Collectors.toSet());
+            if (!wanted.isEmpty()) {
+                layout.attachment(child).ifPresent(attachment -> source.markIncomplete(attachment.no()));
+                update(Set.of(), wanted, own);
+                store.distances().resolve(PROBLEM, child);
+                LOG.warn(
+                        "child={} is marked as in need of a rebuild: nodes with another filter have passed events that this"
+                                + " node's filter accepts",
+                        child);
+            }
+            if (others.stream().anyMatch(other -> !other.covers(own)) && hasNodeOfEarlierVersion()) {
+                report(
+                        "the child's filter has changed while nodes of an earlier fanout version run it. They pass the"
+                                + " events that only the new filter accepts",
+                        "Finish the rollout, and rebuild the child if such events were appended meanwhile");
+            }
+        }
+
+        private boolean isWanted(String note) {
+            return note.startsWith(MISSED_TYPE)
+                    ? own.declarative().passesType(note.substring(MISSED_TYPE.length()))
+                    : note.equals(MISSED + own.fingerprint())
+                            || others.stream()
+                                    .anyMatch(other -> note.equals(MISSED + other.fingerprint()) && own.covers(other));
+        }
+
+        /** Such a node advertises no filter, although every declaration has had one. */
+        private boolean hasNodeOfEarlierVersion() {
+            DeclaredFilter none = DeclaredFilter.parse("");
+            return !order.contains(none.text()) && isLive(child, none);
+        }
+
+        private void update(Set<String> added, Set<String> removed, DeclaredFilter replaced) {
+            source.updateFilterHistory(child, added, removed, replaced.text(), own.text());
+            notes.removeAll(removed);
+            notes.addAll(added);
+            current = current.equals(replaced.text()) ? own.text() : current;
+        }
+
+        private void report(String cause, String remedy) {
+            LOG.warn("child={} {}. {}", child, cause, remedy);
+            store.distances().report(new Problem(PROBLEM, child, Severity.WARNING, cause, remedy), PROBLEM_VALIDITY);
+        }
+    }
+}

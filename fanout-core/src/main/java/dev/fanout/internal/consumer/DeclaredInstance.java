@@ -1,0 +1,327 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.consumer;
+
+import dev.fanout.ConsumerSpec;
+import dev.fanout.Event;
+import dev.fanout.Filter;
+import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
+import dev.fanout.Queue;
+import dev.fanout.Settings;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.topology.Filters;
+import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.Queues.Registration;
+import dev.fanout.spi.Queues.Subscription;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An instance that this process {@linkplain Queue#declare declares}. Its stored filter is kept at the union of what the live nodes
+ * declare: it widens at once, and narrows when it has been too wide for one lease. Each node advertises its own filter as a
+ * capability. Thread-safe.
+ *
+ * <p>For all tenants, the declared tenant's instance is the template. The others are copied from it before their events are enqueued.
+ */
+final class DeclaredInstance {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(DeclaredInstance.class);
+    private static final int PAGE = 10_000;
+    private static final Duration PROBLEM_VALIDITY = Duration.ofDays(1);
+
+    private final String queue;
+    private final Registration registration;
+    private final InstanceSpec spec;
+    private final boolean allTenants;
+    private final Store<?> store;
+    private final Settings settings;
+    private final Supplier<List<Node>> nodes;
+    private final String capabilityPrefix;
+
+    /** The stored instances by tenant, as of {@link #knownChange}. */
+    private final Map<String, Stored> stored = new HashMap<>();
+    /** The stored filters that other processes have written since this one declared the instance. */
+    private final Set<Filter> writtenLater = new HashSet<>();
+    /** When each kind of problem was last reported. */
+    private final Map<String, Long> reportedAt = new HashMap<>();
+
+    private long knownChange;
+    private boolean declared;
+    /** The stored filter that this process found. */
+    private Filter found;
+    /** Whether this process has widened the filter, and no node has advertised it yet. */
+    private boolean awaitsNode;
+
+    private @Nullable Stored tooWide;
+    private long tooWideSince;
+
+    private record Stored(long change, Filter filter) {}
+
+    DeclaredInstance(
+            String queue,
+            Registration registration,
+            boolean allTenants,
+            Store<?> store,
+            Settings settings,
+            Supplier<List<Node>> nodes) {
+        this.queue = queue;
+        this.registration = registration;
+        this.spec = registration.spec();
+        this.allTenants = allTenants;
+        this.store = store;
+        this.settings = settings;
+        this.nodes = nodes;
+        this.capabilityPrefix = "?" + queue + "/" + Filters.fingerprint(spec.tenant() + "\n" + spec.id()) + "(";
+        this.found = spec.filter();
+    }
+
+    String capability() {
+        return capabilityPrefix + spec.filter().json() + ")";
+    }
+
+    boolean serves(Queue.Item item) {
+        return spec.id().equals(item.instance()) && (allTenants || spec.tenant().equals(item.tenant()));
+    }
+
+    /** Stores the declaration. Returns false if the queue is not attached. */
+    synchronized boolean declare() {
+        Stored before = refresh();
+        found = before == null ? spec.filter() : before.filter();
+        Filter union = Filters.union(found, spec.filter());
+        awaitsNode = !union.equals(found);
+        // A restart that changes nothing MUST NOT write: it could undo what another release has just stored.
+        declared = (before != null && isStored(copy(spec.tenant(), union).spec())) || write(union);
+        return declared;
+    }
+
+    private boolean isStored(InstanceSpec wanted) {
+        return store.queues().list(queue, spec.tenant(), PAGE).stream()
+                .map(Queue.Instance::spec)
+                .anyMatch(one -> one.equals(withStart(wanted, one.start())));
+    }
+
+    /** Widens or narrows the stored filter. Leaves an instance that was removed. */
+    synchronized void reconcile(boolean isNode) {
+        Stored now = declared ? refresh() : null;
+        if (now == null) {
+            return;
+        }
+        if (!Filters.covers(now.filter(), spec.filter())) {
+            awaitsNode = write(Filters.union(now.filter(), spec.filter()));
+            report(
+                    "instance_filter_narrowed",
+                    "another process narrowed the instance's filter, and this one has restored it. Events that only the"
+                            + " wider filter accepts were not enqueued meanwhile",
+                    "Check whether such events were appended. Upgrade fanout in all processes, and do not register a declared"
+                            + " instance");
+        } else if (awaitsNode && !isNode) {
+            // A process that is no node cannot advertise its filter. A new change number keeps others from narrowing
+            // it.
+            awaitsNode = advertised().stream().noneMatch(other -> Filters.covers(other, spec.filter()))
+                    && write(now.filter());
+        } else {
+            awaitsNode = false;
+            narrowIfDue(now);
+        }
+    }
+
+    private void narrowIfDue(Stored now) {
+        Filter wanted = Filters.covers(spec.filter(), now.filter()) ? spec.filter() : wanted(advertised());
+        long time = store.platform().nanoTime();
+        if (Filters.covers(wanted, now.filter())) {
+            tooWide = null;
+        } else if (!now.equals(tooWide)) {
+            tooWide = now;
+            tooWideSince = time;
+        } else if (time - tooWideSince >= settings.leaseLength().toNanos() && write(wanted)) {
+            LOG.info("queue={} instance={} has a narrower filter: no node declares the wider one", queue, spec.id());
+        }
+    }
+
+    private Filter wanted(List<Filter> advertised) {
+        return advertised.stream().reduce(spec.filter(), Filters::union);
+    }
+
+    private List<Filter> advertised() {
+        return nodes.get().stream()
+                .flatMap(node -> node.children().stream())
+                .filter(capability -> capability.startsWith(capabilityPrefix))
+                .distinct()
+                .sorted()
+                .map(capability ->
+                        Filter.parse(capability.substring(capabilityPrefix.length(), capability.length() - 1)))
+                .toList();
+    }
+
+    /** Copies the template for the tenants whose instance is missing or outdated. MUST follow reading their events. */
+    void prepare(String queueName, Supplier<List<String>> tenants) {
+        if (allTenants && queue.equals(queueName)) {
+            copyTemplate(tenants.get());
+        }
+    }
+
+    private synchronized void copyTemplate(List<String> tenants) {
+        Stored now = refresh();
+        Stored template = now == null ? new Stored(0, spec.filter()) : now;
+        List<Registration> copies = new ArrayList<>();
+        for (String tenant : tenants) {
+            Stored copy = stored.get(tenant);
+            if (copy == null
+                    || copy.change() < template.change()
+                    || !copy.filter().equals(template.filter())) {
+                copies.add(copy(tenant, template.filter()));
+            }
+        }
+        if (!copies.isEmpty()) {
+            store.queues().register(queue, copies);
+        }
+    }
+
+    /**
+     * Calls the handler, unless the item is meant for another release.
+     *
+     * @param currentName supplies the queue's stored name
+     */
+    Outcome handle(Queue.Item item, ConsumerSpec.Handler handler, Supplier<String> currentName) throws Exception {
+        Event event = item.event();
+        if (event.erased() || Filters.passes(spec.filter(), event)) {
+            return handler.handle(item);
+        }
+        Outcome diverted = currentName.get().equals(queue) ? divert(item) : leave(item);
+        if (diverted != null) {
+            return diverted;
+        }
+        Outcome outcome = handler.handle(item);
+        if (outcome instanceof Outcome.Skip) {
+            report(
+                    "items_skipped",
+                    "items of type '" + event.type() + "' were enqueued under an earlier filter, and were skipped",
+                    "Nothing, if their handler was removed on purpose. Otherwise find their events in the history");
+        }
+        return outcome;
+    }
+
+    /** Decides on an event that this process's filter rejects. Returns null for one that an earlier filter enqueued. */
+    private synchronized @Nullable Outcome divert(Queue.Item item) {
+        Event event = item.event();
+        Stored now = refresh();
+        List<Filter> advertised = advertised();
+        boolean enqueued = now != null && Filters.passes(now.filter(), event);
+        if (advertised.stream().anyMatch(other -> Filters.passes(other, event))
+                || (now != null && enqueued && !Filters.covers(wanted(advertised), now.filter()))) {
+            return leave(item);
+        }
+        if (!enqueued && Filters.passes(found, event)) {
+            return null;
+        }
+        if (!enqueued && writtenLater.stream().anyMatch(other -> Filters.passes(other, event))) {
+            String cause = "the release that handles items of type '" + event.type() + "' no longer runs";
+            report("items_unhandled", cause + ", so they are dead", "Deploy that release, then requeue the dead items");
+            return Outcome.park(cause);
+        }
+        // The union of two filters can accept an event that neither does.
+        return enqueued || (!Filters.covers(spec.filter(), found) && !Filters.covers(found, spec.filter()))
+                ? Outcome.skip("no declared filter accepts the event")
+                : null;
+    }
+
+    /** Retries are claimed first, so the delay grows: items that no consumer takes must leave time for the others. */
+    private Outcome leave(Queue.Item item) {
+        Duration delay = settings.pollInterval().multipliedBy(item.attempt());
+        Duration longest = settings.leaseLength().dividedBy(2);
+        return Outcome.retry(delay.compareTo(longest) < 0 ? delay : longest);
+    }
+
+    /** Discards what was read, because a restore may have undone it. */
+    synchronized void invalidate() {
+        stored.clear();
+        knownChange = 0;
+    }
+
+    /** Reads the changes, with one index probe if there are none. Returns the declared tenant's instance. */
+    private @Nullable Stored refresh() {
+        List<Subscription> page;
+        do {
+            page = store.queues().changes(queue, knownChange, PAGE);
+            for (Subscription one : page) {
+                if (one.id().equals(spec.id()) && (allTenants || one.tenant().equals(spec.tenant()))) {
+                    load(one);
+                }
+                knownChange = one.change();
+            }
+        } while (page.size() == PAGE);
+        return stored.get(spec.tenant());
+    }
+
+    private void load(Subscription one) {
+        if (one.removed()) {
+            stored.remove(one.tenant());
+            return;
+        }
+        Filter filter = Filter.parse(one.filter());
+        stored.put(one.tenant(), new Stored(one.change(), filter));
+        if (declared && !Filters.covers(Filters.union(found, spec.filter()), filter)) {
+            writtenLater.add(filter);
+        }
+    }
+
+    private boolean write(Filter filter) {
+        return store.queues()
+                .register(queue, List.of(copy(spec.tenant(), filter)))
+                .isPresent();
+    }
+
+    private Registration copy(String tenant, Filter filter) {
+        // A start time would be refused once retention has passed it, and a later tenant has no earlier events.
+        boolean atTail =
+                spec.start() instanceof InstanceSpec.Start.Since && (declared || !tenant.equals(spec.tenant()));
+        return new Registration(
+                new InstanceSpec(
+                        tenant,
+                        spec.id(),
+                        spec.policy(),
+                        spec.inFlight(),
+                        spec.depthLimit(),
+                        filter,
+                        spec.function(),
+                        spec.config(),
+                        atTail ? new InstanceSpec.Start.Tail() : spec.start()),
+                registration.config());
+    }
+
+    private static InstanceSpec withStart(InstanceSpec spec, InstanceSpec.Start start) {
+        return new InstanceSpec(
+                spec.tenant(),
+                spec.id(),
+                spec.policy(),
+                spec.inFlight(),
+                spec.depthLimit(),
+                spec.filter(),
+                spec.function(),
+                spec.config(),
+                start);
+    }
+
+    /** Reports each kind of problem at most once a minute. */
+    private synchronized void report(String kind, String cause, String remedy) {
+        long now = store.platform().nanoTime();
+        Long last = reportedAt.get(kind);
+        if (last == null || now - last >= Duration.ofMinutes(1).toNanos()) {
+            LOG.warn("queue={} instance={} {}. {}", queue, spec.id(), cause, remedy);
+            Problem problem =
+                    new Problem(kind, queue, Severity.WARNING, "instance '" + spec.id() + "': " + cause, remedy);
+            store.distances().report(problem, PROBLEM_VALIDITY);
+            reportedAt.put(kind, now);
+        }
+    }
+}

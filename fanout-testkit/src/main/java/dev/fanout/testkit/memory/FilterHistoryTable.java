@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.memory;
+
+import dev.fanout.internal.topology.FilterHistories;
+import dev.fanout.internal.topology.FilterHistories.FilterHistory;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Stores each child's current filter and its {@linkplain FilterHistories history}. */
+final class FilterHistoryTable {
+
+    private static final FilterHistory UNFILTERED = new FilterHistory("", List.of(), Set.of());
+
+    private final Map<String, FilterHistory> histories = new TreeMap<>();
+    private final UndoLog undoLog;
+
+    FilterHistoryTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
+    }
+
+    private FilterHistory of(String child) {
+        return histories.getOrDefault(child, UNFILTERED);
+    }
+
+    @Nullable
+    String current(String child) {
+        String current = of(child).current();
+        return current.isEmpty() ? null : current;
+    }
+
+    /** Stores the filter of a new attachment. */
+    void begin(String child, @Nullable String filter) {
+        undoLog.put(histories, child, new FilterHistory(Objects.requireNonNullElse(filter, ""), List.of(), Set.of()));
+    }
+
+    /** Stores the filter that a process declares for an attached child. */
+    void declare(String child, @Nullable String filter) {
+        FilterHistory before = of(child);
+        String text = Objects.requireNonNullElse(filter, "");
+        if (!text.equals(before.current())) {
+            List<String> all = Stream.concat(before.filters().stream(), Stream.of(before.current(), text))
+                    .distinct()
+                    .toList();
+            List<String> kept = all.subList(Math.max(0, all.size() - FilterHistories.LENGTH), all.size());
+            undoLog.put(histories, child, new FilterHistory(text, kept, before.notes()));
+        }
+    }
+
+    void rename(String child, String newName) {
+        undoLog.put(histories, newName, of(child));
+    }
+
+    /** Returns the histories of those children whose filter has changed. */
+    Map<String, FilterHistory> changed(Collection<String> children) {
+        Map<String, FilterHistory> found = new TreeMap<>();
+        children.stream().filter(child -> !of(child).filters().isEmpty()).forEach(child -> found.put(child, of(child)));
+        return found;
+    }
+
+    void update(String child, Set<String> added, Set<String> removed, String replaced, String replacement) {
+        FilterHistory before = of(child);
+        Set<String> notes = new HashSet<>(before.notes());
+        notes.removeAll(removed);
+        notes.addAll(added);
+        String current = before.current().equals(replaced) ? replacement : before.current();
+        undoLog.put(histories, child, new FilterHistory(current, before.filters(), Set.copyOf(notes)));
+    }
+}
