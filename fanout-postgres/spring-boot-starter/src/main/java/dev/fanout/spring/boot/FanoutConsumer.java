@@ -28,8 +28,8 @@ import org.springframework.stereotype.Component;
  * least once, outside any transaction of the engine. The consumer starts and stops with the application context, and does not run
  * in append-only mode.
  *
- * <p>By default the starter registers one instance that receives the bean's event types for the default tenant. To consume
- * instances that the application registers, set {@link #instance()} to {@link #ALL_INSTANCES}.
+ * <p>By default the starter registers one instance that receives the bean's event types for the default tenant. For one instance
+ * per tenant, set {@link #tenant()} to {@link #ALL_TENANTS}. To consume instances that the application registers, set {@link #instance()} to {@link #ALL_INSTANCES}.
  *
  * <p>Every string attribute accepts <code>${...}</code> placeholders.
  */
@@ -42,6 +42,12 @@ public @interface FanoutConsumer {
 
     /** The {@link #instance()} that consumes every instance of every tenant and registers none. */
     String ALL_INSTANCES = "*";
+
+    /**
+     * The {@link #tenant()} that gives every tenant an instance, including tenants that appear later. The application must declare
+     * the queue, and no other bean may consume it.
+     */
+    String ALL_TENANTS = "*";
 
     /**
      * The queue to consume.
@@ -73,16 +79,18 @@ public @interface FanoutConsumer {
     String delay() default "0s";
 
     /**
-     * The instance to register and consume. Each start overwrites its options with those of this annotation.
+     * The instance to register and consume. Each start overwrites its options with those of this annotation, except that its
+     * filter keeps what other running processes {@linkplain dev.fanout.Queue#declare declare}.
      *
      * @return the instance's id, or {@link #ALL_INSTANCES}
      */
     String instance() default "default";
 
     /**
-     * The tenant of the instance. An instance receives no events of other tenants.
+     * The tenant of the instance. An instance receives no events of other tenants. If this attribute is empty and
+     * such an event occurs, the status shows a warning. Set it to {@code "default"} to ignore other tenants on purpose.
      *
-     * @return the tenant, or empty for the default tenant
+     * @return the tenant, {@link #ALL_TENANTS}, or empty for the default tenant
      */
     String tenant() default "";
 

@@ -11,7 +11,7 @@ import org.springframework.aot.hint.annotation.Reflective;
 
 /**
  * Marks a method of a {@link FanoutProjection} or {@link FanoutConsumer} bean as the handler of some event types. Events of other
- * types are filtered.
+ * types are filtered. During a rolling deploy, a process leaves them to a running release that has a method for them.
  *
  * <p>The method may declare these parameters, in any order:
  *

@@ -20,7 +20,7 @@ import org.springframework.context.annotation.Bean;
 
 /**
  * Publishes the engine's metrics if the application has a {@code MeterRegistry}. An application's own {@link FanoutMetrics} bean is
- * connected and bound in the same way as the default one.
+ * connected and bound in the same way as the default one. A child context leaves them to its parent.
  */
 @AutoConfiguration(
         after = FanoutAutoConfiguration.class,
@@ -51,6 +51,7 @@ public final class FanoutMetricsAutoConfiguration {
     }
 
     @Bean
+    @ConditionalOnMissingBean
     MetricsLifecycle fanoutMetricsLifecycle(
             FanoutMetrics metrics, Fanout<?> fanout, ObjectProvider<MeterRegistry> registry) {
         return new MetricsLifecycle(metrics, fanout, registry);

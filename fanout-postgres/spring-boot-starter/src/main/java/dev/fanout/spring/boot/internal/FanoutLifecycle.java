@@ -5,6 +5,7 @@ import dev.fanout.Fanout;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 
@@ -22,6 +23,7 @@ public final class FanoutLifecycle implements SmartLifecycle {
     private final Fanout<?> fanout;
     private final FanoutProperties properties;
     private final ConfigurableApplicationContext context;
+    private final boolean runByParent;
     private volatile boolean running;
 
     /**
@@ -35,11 +37,15 @@ public final class FanoutLifecycle implements SmartLifecycle {
         this.fanout = fanout;
         this.properties = properties;
         this.context = context;
+        // A child context sees its parent's engine, and must not stop it when it closes.
+        ApplicationContext parent = context.getParent();
+        this.runByParent = parent != null
+                && parent.getBeanProvider(FanoutLifecycle.class).stream().anyMatch(other -> other.fanout == fanout);
     }
 
     @Override
     public void start() {
-        if (!properties.appendOnly()) {
+        if (!properties.appendOnly() && !runByParent) {
             fanout.start();
         }
         running = true;
@@ -48,7 +54,7 @@ public final class FanoutLifecycle implements SmartLifecycle {
     @Override
     public void stop() {
         running = false;
-        if (fanout.stop(properties.shutdownTimeout())) {
+        if (runByParent || fanout.stop(properties.shutdownTimeout())) {
             return;
         }
         LOG.warn(

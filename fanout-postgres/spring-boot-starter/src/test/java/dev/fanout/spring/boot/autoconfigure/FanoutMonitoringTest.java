@@ -98,6 +98,39 @@ class FanoutMonitoringTest {
     }
 
     @Test
+    void aChildContextLeavesTheMetricsAndTheEngineToItsParent() {
+        runner.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
+                .withPropertyValues("fanout.metrics.refresh-interval=100ms")
+                .run(parent -> {
+                    new ApplicationContextRunner()
+                            .withParent(parent)
+                            .withConfiguration(AutoConfigurations.of(
+                                    FanoutAutoConfiguration.class,
+                                    FanoutMetricsAutoConfiguration.class,
+                                    FanoutActuatorAutoConfiguration.class))
+                            .run(child -> assertThat(child).hasNotFailed());
+
+                    append(parent, "placed");
+                    MeterRegistry registry = parent.getBean(MeterRegistry.class);
+                    assertThat(registry.find("fanout.status.up").gauge()).isNotNull();
+                    await().atMost(PATIENCE)
+                            .until(() -> parent.getBean(Fanout.class).status().isDrained());
+                });
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void theWarningOfAFailedDeliveryNamesTheEntity(CapturedOutput output) {
+        runner.run(context -> {
+            append(context, "broken");
+
+            await().atMost(PATIENCE)
+                    .untilAsserted(() ->
+                            assertThat(output.getAll()).containsPattern("entity=.*order.* version=1 delivery failed"));
+        });
+    }
+
+    @Test
     void a_stuck_child_shows_in_the_details_and_the_endpoint_without_its_payload_and_stays_up() {
         withShortLagLimits()
                 .withPropertyValues("management.endpoints.web.exposure.include=fanout")

@@ -19,14 +19,23 @@ import org.jspecify.annotations.Nullable;
  *
  * @param queue the queue; it has no stream if it is declared elsewhere
  * @param instance the instance to register, or null to consume all instances
+ * @param tenants the tenants that get the instance
  */
 record ConsumerDefinition(
         HandlerBean bean,
         HandlerMethods methods,
         ChildSpec<Connection> queue,
         @Nullable InstanceSpec instance,
+        Tenants tenants,
         int concurrency,
         Duration lease) {
+
+    /** What the {@code tenant} attribute says. */
+    enum Tenants {
+        UNSPECIFIED,
+        ONE,
+        ALL
+    }
 
     static ConsumerDefinition of(HandlerBean bean, FanoutConsumer annotation) {
         HandlerMethods methods = methods(bean, bean.type());
@@ -38,11 +47,19 @@ record ConsumerDefinition(
                         .concurrency());
         Duration lease = bean.attribute(
                 "lease", annotation.lease(), text -> ConsumerSpec.checkLease(HandlerBean.duration(text)));
+        Tenants tenants = switch (bean.text("tenant", annotation.tenant())) {
+            case "" -> Tenants.UNSPECIFIED;
+            case FanoutConsumer.ALL_TENANTS -> Tenants.ALL;
+            default -> Tenants.ONE;
+        };
+        ChildSpec<Connection> queue = queue(bean, annotation);
         return new ConsumerDefinition(
                 bean,
                 methods,
-                queue(bean, annotation),
+                // Only the queue's cursor finds the tenants of earlier events.
+                tenants == Tenants.ALL && annotation.fromBeginning() ? queue.fromBeginning() : queue,
                 instance(bean, annotation, methods, concurrency),
+                tenants,
                 concurrency,
                 lease);
     }
@@ -84,7 +101,9 @@ record ConsumerDefinition(
         String tenant = bean.attribute(
                 "tenant",
                 annotation.tenant(),
-                text -> text.isEmpty() ? EntityRef.DEFAULT_TENANT : EntityRef.checkTenant(text));
+                text -> text.isEmpty() || text.equals(FanoutConsumer.ALL_TENANTS)
+                        ? EntityRef.DEFAULT_TENANT
+                        : EntityRef.checkTenant(text));
         Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
         InstanceSpec named = bean.attribute("instance", annotation.instance(), id -> InstanceSpec.of(tenant, id));
         InstanceSpec instance = bean.attribute(
@@ -99,6 +118,10 @@ record ConsumerDefinition(
     void checkCompatible(ConsumerDefinition other) {
         if (!queue.name().equals(other.queue.name())) {
             return;
+        }
+        if (tenants == Tenants.ALL || other.tenants == Tenants.ALL) {
+            throw bean.refused(other.bean + " also consumes queue '" + queue.name()
+                    + "', but a consumer of ALL_TENANTS takes all its items; give each bean its own queue");
         }
         if (instance == null
                 || other.instance == null
@@ -131,6 +154,8 @@ record ConsumerDefinition(
                 target instanceof ConsumerSpec.Handler own ? own : item -> invocable.handle(target, item.event(), item);
         ConsumerSpec consumer =
                 ConsumerSpec.of(handler).concurrency(concurrency).lease(lease);
-        return instance == null ? consumer : consumer.instance(instance.tenant(), instance.id());
+        return instance == null || tenants == Tenants.ALL
+                ? consumer
+                : consumer.instance(instance.tenant(), instance.id());
     }
 }

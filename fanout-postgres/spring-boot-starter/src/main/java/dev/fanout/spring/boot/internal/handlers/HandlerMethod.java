@@ -11,6 +11,7 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.sql.Connection;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -87,6 +88,13 @@ final class HandlerMethod {
     }
 
     private static void checkCallable(HandlerBean bean, Class<?> owner, Method method) {
+        if (Arrays.stream(method.getParameterTypes())
+                .anyMatch(type -> type.getName().equals("kotlin.coroutines.Continuation"))) {
+            throw bean.refused(
+                    method,
+                    "it is a Kotlin suspend function, and a delivery must stay on its thread until it has ended; remove"
+                            + " suspend, and wrap the body in runBlocking");
+        }
         if (Modifier.isPrivate(method.getModifiers()) || Modifier.isStatic(method.getModifiers())) {
             throw bean.refused(
                     method, "a Spring proxy cannot intercept a private or static method; remove the modifier");

@@ -34,6 +34,7 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
     private final PropertyResolver properties;
     private final List<ProjectionDefinition> projections = new ArrayList<>();
     private final List<ConsumerDefinition> consumers = new ArrayList<>();
+    private final IgnoredTenants ignoredTenants = new IgnoredTenants(consumers);
     private boolean declared;
 
     /**
@@ -72,6 +73,10 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
         return consumers;
     }
 
+    IgnoredTenants ignoredTenants() {
+        return ignoredTenants;
+    }
+
     @Override
     public void customize(FanoutBuilder<Connection> builder) {
         Map<String, HandlerBean> owners = new HashMap<>();
@@ -81,6 +86,9 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
             if (consumer.queue().stream() != null && queues.add(consumer.queue().name())) {
                 declare(builder, consumer.bean(), consumer.queue(), owners);
             }
+        }
+        if (!consumers.isEmpty()) {
+            builder.addListener(ignoredTenants);
         }
         declared = true;
     }

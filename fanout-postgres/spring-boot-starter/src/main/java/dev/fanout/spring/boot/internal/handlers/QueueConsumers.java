@@ -5,7 +5,9 @@ import dev.fanout.ClosedException;
 import dev.fanout.Consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.Fanout;
+import dev.fanout.FanoutException;
 import dev.fanout.InstanceSpec;
+import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
@@ -31,6 +33,10 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
 
     private final Fanout<?> fanout;
     private final List<ConsumerDefinition> definitions;
+    /** The consumers that run in other processes, because this one only appends. */
+    private final List<ConsumerDefinition> remote;
+
+    private final IgnoredTenants ignoredTenants;
     private final Duration shutdownTimeout;
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final List<Consumer> consumers = new ArrayList<>();
@@ -51,6 +57,8 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
     public QueueConsumers(Fanout<?> fanout, HandlerRegistry registry, FanoutProperties properties) {
         this.fanout = fanout;
         this.definitions = properties.appendOnly() ? List.of() : registry.consumers();
+        this.remote = properties.appendOnly() ? registry.consumers() : List.of();
+        this.ignoredTenants = registry.ignoredTenants();
         this.shutdownTimeout = properties.shutdownTimeout();
         CustomizableThreadFactory threads = new CustomizableThreadFactory("fanout-instance-registration-");
         threads.setDaemon(true);
@@ -61,6 +69,8 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
     @Override
     public synchronized void afterSingletonsInstantiated() {
         definitions.forEach(definition -> subscriptions.add(new Subscription(definition, definition.consumer())));
+        ignoredTenants.reportTo(fanout);
+        remote.forEach(this::widen);
         Instant now = Instant.now();
         for (ConsumerDefinition definition : definitions) {
             InstanceSpec instance = definition.instance();
@@ -74,9 +84,45 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
         }
     }
 
+    /** Has the types of a new handler enqueued, if the appending processes are deployed before the consuming ones. */
+    private void widen(ConsumerDefinition definition) {
+        InstanceSpec instance = definition.instance();
+        try {
+            if (instance != null
+                    && fanout.queue(definition.queue().name()).instances(instance.tenant(), 10_000).stream()
+                            .map(Queue.Instance::spec)
+                            .anyMatch(stored -> stored.id().equals(instance.id())
+                                    && !stored.filter().equals(instance.filter()))) {
+                declare(definition, instance);
+            }
+        } catch (UnknownChildException notAttached) {
+            LOG.debug("{}: its queue is not attached yet", definition.bean());
+        } catch (FanoutException failure) {
+            LOG.info(
+                    "{}: this append-only process cannot update the instance's filter; deploy the consumers before it"
+                            + " appends a new event type cause={}",
+                    definition.bean(),
+                    FanoutException.oneLine(failure.getMessage()));
+        }
+    }
+
+    private void declare(ConsumerDefinition definition, InstanceSpec instance) {
+        Queue queue = fanout.queue(definition.queue().name());
+        if (definition.tenants() != ConsumerDefinition.Tenants.ALL) {
+            queue.declare(instance);
+            return;
+        }
+        try {
+            queue.declareForAllTenants(instance);
+        } catch (IllegalStateException notDeclared) {
+            throw definition.bean().refused("ALL_TENANTS needs this application to declare the queue; set stream");
+        }
+    }
+
     private boolean register(ConsumerDefinition definition, InstanceSpec instance) {
         try {
-            fanout.queue(definition.queue().name()).register(instance);
+            declare(definition, instance);
+            IgnoredTenants.resolveIfFixed(fanout, definition);
             return true;
         } catch (StoreUnavailableException unavailable) {
             return false;

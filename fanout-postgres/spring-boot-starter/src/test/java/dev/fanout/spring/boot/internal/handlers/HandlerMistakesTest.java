@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import kotlin.coroutines.Continuation;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -72,6 +73,7 @@ class HandlerMistakesTest {
                 arguments(NoQueue.class, "take the Event instead"),
                 arguments(Static.class, "remove the modifier"),
                 arguments(Asynchronous.class, "remove @Async"),
+                arguments(Suspending.class, "remove suspend"),
                 arguments(BadReset.class, "method empty(String): an @OnReset method must"),
                 arguments(Both.class, "either the interface or the annotations"),
                 arguments(WrongHandle.class, "TransactionalProjection<java.sql.Connection>"),
@@ -375,5 +377,14 @@ class HandlerMistakesTest {
     static class BadLease {
         @OnEvent("a")
         void on() {}
+    }
+
+    @FanoutProjection(name = "view", stream = "orders")
+    static class Suspending {
+        /** The signature that Kotlin compiles {@code suspend fun on(payload: String)} to. */
+        @OnEvent("a")
+        Object on(String payload, Continuation<Object> continuation) {
+            return payload;
+        }
     }
 }
