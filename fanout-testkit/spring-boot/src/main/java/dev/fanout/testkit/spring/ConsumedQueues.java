@@ -28,7 +28,8 @@ record ConsumedQueues(ApplicationContext context) {
                 .filter(consumer -> resolve(consumer.queue()).equals(queue.name()))
                 .forEach(consumer -> {
                     String tenant = resolve(consumer.tenant());
-                    if (tenant.equals("*") || resolve(consumer.instance()).equals(FanoutConsumer.ALL_INSTANCES)) {
+                    if (tenant.equals(FanoutConsumer.ALL_TENANTS)
+                            || resolve(consumer.instance()).equals(FanoutConsumer.ALL_INSTANCES)) {
                         tenants.addAll(queue.tenants("", LIMIT));
                     } else if (!tenant.isEmpty()) {
                         tenants.add(tenant);

@@ -57,7 +57,7 @@ class IsolationTest {
         }
     }
 
-    @FanoutConsumer(queue = "mail", stream = "orders", tenant = "acme")
+    @FanoutConsumer(queue = "mail", stream = "orders", tenant = FanoutConsumer.ALL_TENANTS)
     static class Mail {
         @OnEvent("placed")
         void placed(String fault) {
