@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.combination;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.ConsumerSpec;
+import dev.fanout.EntityRef;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
+import dev.fanout.Filter;
+import dev.fanout.InstanceSpec;
+import dev.fanout.Settings;
+import dev.fanout.StreamSpec;
+import dev.fanout.Upcaster;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.postgres.rollup.Contribution;
+import dev.fanout.postgres.rollup.Rollup;
+import dev.fanout.postgres.tests.kit.Engines;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import javax.sql.DataSource;
+
+/**
+ * An application's nodes and derived stores. Each release renames a child. The second release also renames two payload
+ * fields, of which a filter reads one.
+ */
+final class Application implements AutoCloseable {
+
+    static final String STREAM = "shop";
+    static final String CHILD_STREAM = "audit";
+    static final String FORWARDER = "to-audit";
+    static final String QUEUE = "jobs";
+    static final String TOTALS = "totals";
+
+    /** Retention runs every 60 reconcile intervals. The long lease keeps a busy machine from causing takeovers. */
+    private static final Settings SETTINGS = Engines.BRISK
+            .reconcileInterval(Duration.ofMillis(40))
+            .leaseLength(Duration.ofSeconds(5))
+            .checkpointInterval(Duration.ofMillis(20));
+
+    /** The stores of the projections, by the child's current name. */
+    final Map<String, DerivedStore> stores = new LinkedHashMap<>();
+
+    /** The stores that the queue's consumer writes, by tenant and instance. */
+    final Map<List<String>, DerivedStore> instances = new LinkedHashMap<>();
+
+    final Rollup totals = Rollup.named(
+            TOTALS, event -> Contribution.to(Primary.region(event.entity()), DerivedStore.amountOf(event)));
+
+    private final DataSource dataSource;
+    private final int partitions;
+    private final int batchSize;
+    private final boolean byTenant;
+    private final Deque<Fanout<Connection>> nodes = new ArrayDeque<>();
+    private final List<ChildSpec<Connection>> lateChildren = new ArrayList<>();
+    private int release;
+
+    Application(DataSource dataSource, int partitions, int batchSize, boolean byTenant) {
+        this.dataSource = dataSource;
+        this.partitions = partitions;
+        this.batchSize = batchSize;
+        this.byTenant = byTenant;
+        stores.put("all-0", DerivedStore.of(entity -> true));
+        stores.put("orders", DerivedStore.selfGated(ofType("order")));
+        stores.put("eu", new DerivedStore(entity -> Primary.region(entity).equals("eu"), entity -> true, false));
+        stores.put("latest", DerivedStore.selfGated(entity -> true));
+        stores.put("audit-trail", DerivedStore.of(ofType("customer")));
+        for (String tenant : Primary.TENANTS) {
+            for (String type : List.of("order", "customer", "invoice")) {
+                instances.put(
+                        List.of(tenant, type),
+                        DerivedStore.selfGated(ofType(type).and(entity -> entity.tenant().equals(tenant))));
+            }
+        }
+    }
+
+    private static Predicate<EntityRef> ofType(String type) {
+        return entity -> entity.type().equals(type);
+    }
+
+    /** Returns the newest node. */
+    Fanout<Connection> fanout() {
+        return nodes.getLast();
+    }
+
+    /** Returns the revision of the events that the newest release appends. */
+    int revision() {
+        return release == 1 ? 1 : 2;
+    }
+
+    /** Starts a node of the next release beside the running ones. */
+    void startRelease() {
+        String formerName = "all-" + release;
+        String name = "all-" + ++release;
+        stores.put(name, stores.remove(formerName));
+        FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(dataSource))
+                .settings(SETTINGS.slabRecords(batchSize))
+                .nodeName("release-" + release);
+        builder.stream(
+                STREAM,
+                s -> s.entities("order", "customer")
+                        .partitions(partitions)
+                        .partitioner(byTenant ? StreamSpec.Partitioner.TENANT : StreamSpec.Partitioner.ENTITY));
+        builder.stream(CHILD_STREAM, s -> s.partitions(2));
+        Filter inEurope = Filter.anyType()
+                .where(revision() == 1 ? "payload.area" : "payload.region")
+                .equalTo("eu");
+        builder.child(name, c -> c.of(STREAM).renamedFrom(formerName).projection(stores.get(name)))
+                .child("orders", c -> c.of(STREAM).filter(Filter.type("order.*")).selfGated(stores.get("orders")))
+                .child("eu", c -> c.of(STREAM).filter(inEurope).projection(stores.get("eu")))
+                .child("latest", c -> c.of(STREAM).latestOnly().selfGated(stores.get("latest")))
+                .child(TOTALS, c -> c.of(STREAM).transactional(totals))
+                .child(FORWARDER, c -> c.of(STREAM).filter(Filter.type("customer.*")).stream(CHILD_STREAM))
+                .child("audit-trail", c -> c.of(CHILD_STREAM).projection(stores.get("audit-trail")))
+                .child(QUEUE, c -> c.of(STREAM).queue());
+        lateChildren.forEach(spec -> builder.child(spec.name(), ignored -> spec));
+        if (revision() == 2) {
+            addUpcasters(builder, "order");
+            addUpcasters(builder, "customer");
+        }
+        Fanout<Connection> node = builder.build();
+        nodes.add(node);
+        instances.keySet().forEach(key -> node.queue(QUEUE)
+                .register(InstanceSpec.of(key.get(0), key.get(1)).filter(Filter.type(key.get(1) + ".*"))));
+        node.start();
+        node.queue(QUEUE).consume(ConsumerSpec.of(item -> instances
+                .get(List.of(item.tenant(), item.instance()))
+                .apply(item.event())));
+    }
+
+    private static void addUpcasters(FanoutBuilder<Connection> builder, String type) {
+        builder.upcaster(Upcaster.ofMap(type + ".saved", 1, payload -> {
+            payload.put("region", payload.remove("area"));
+            payload.put("amount", payload.remove("sum"));
+        }));
+        builder.upcaster(Upcaster.ofMap(type + ".deleted", 1, payload -> payload.put("region", payload.remove("area"))));
+    }
+
+    /** Closes the nodes of earlier releases. */
+    void finishRollout() {
+        while (nodes.size() > 1) {
+            nodes.removeFirst().close();
+        }
+    }
+
+    /** Attaches one more projection, which later releases declare too. Returns its name. */
+    String attachLate(boolean fromBeginning, long completeAfter) {
+        String name = "late-" + lateChildren.size();
+        DerivedStore store = DerivedStore.of(entity -> true);
+        store.completeAfter = completeAfter;
+        ChildSpec<Connection> spec =
+                ChildSpec.<Connection>named(name).of(STREAM).projection(store);
+        lateChildren.add(fromBeginning ? spec.fromBeginning() : spec);
+        stores.put(name, store);
+        fanout().children().attach(lateChildren.get(lateChildren.size() - 1));
+        return name;
+    }
+
+    @Override
+    public void close() {
+        nodes.forEach(Fanout::close);
+    }
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.combination;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Generations;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+
+/** An external store with each entity's amount. It outlives the nodes that write to it. */
+final class DerivedStore implements Projection, Generations<Projection> {
+
+    /** An entry; a tombstone has no amount. */
+    private record Row(long version, Long amount) {}
+
+    /** The entities whose events the store refuses. */
+    final Set<EntityRef> poison = ConcurrentHashMap.newKeySet();
+
+    /** The events that the store received although its filter excludes their entity's type or tenant. */
+    final Set<String> strayEvents = ConcurrentHashMap.newKeySet();
+
+    final Predicate<EntityRef> covers;
+
+    /** The store may lack entities whose last write is not after this one, because it was attached later. */
+    long completeAfter;
+
+    private final Predicate<EntityRef> tolerates;
+    private final boolean comparesVersions;
+    private final Map<Integer, Map<EntityRef, Row>> generations = new ConcurrentHashMap<>();
+    private final AtomicInteger active = new AtomicInteger();
+
+    DerivedStore(Predicate<EntityRef> covers, Predicate<EntityRef> tolerates, boolean comparesVersions) {
+        this.covers = covers;
+        this.tolerates = tolerates;
+        this.comparesVersions = comparesVersions;
+    }
+
+    static DerivedStore of(Predicate<EntityRef> covers) {
+        return new DerivedStore(covers, covers, false);
+    }
+
+    static DerivedStore selfGated(Predicate<EntityRef> covers) {
+        return new DerivedStore(covers, covers, true);
+    }
+
+    static long amountOf(Event event) {
+        Map<?, ?> payload = event.payload().as(Map.class);
+        return ((Number) payload.get(event.revision() == 1 ? "sum" : "amount")).longValue();
+    }
+
+    /** Returns the amount that readers see, or null. */
+    Long amount(EntityRef entity) {
+        Row row = rows(active.get()).get(entity);
+        return row == null ? null : row.amount();
+    }
+
+    private Map<EntityRef, Row> rows(int generation) {
+        return generations.computeIfAbsent(generation, absent -> new ConcurrentHashMap<>());
+    }
+
+    private Outcome write(int generation, Event event) {
+        if (!tolerates.test(event.entity())) {
+            strayEvents.add(event.type() + " of " + event.entity());
+            return Outcome.skip("not subscribed");
+        }
+        if (!event.deleted() && poison.contains(event.entity())) {
+            return Outcome.park("poison");
+        }
+        Row row = new Row(event.gateVersion(), event.deleted() ? null : amountOf(event));
+        rows(generation)
+                .merge(event.entity(), row, (old, next) -> comparesVersions && old.version() >= next.version() ? old : next);
+        return Outcome.applied();
+    }
+
+    @Override
+    public Outcome apply(Event event) {
+        return write(0, event);
+    }
+
+    @Override
+    public void reset() {
+        rows(0).clear();
+    }
+
+    @Override
+    public Projection open(int generation) {
+        return new Projection() {
+            @Override
+            public Outcome apply(Event event) {
+                return write(generation, event);
+            }
+
+            @Override
+            public void reset() {
+                rows(generation).clear();
+            }
+        };
+    }
+
+    @Override
+    public void activate(int generation) {
+        active.accumulateAndGet(generation, Math::max);
+    }
+
+    @Override
+    public void drop(int generation) {
+        generations.remove(generation);
+    }
+}

@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.combination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Children;
+import dev.fanout.EntityRef;
+import dev.fanout.Fanout;
+import dev.fanout.Rebuild;
+import dev.fanout.Rebuilds;
+import dev.fanout.StartRefusedException;
+import dev.fanout.Status;
+import dev.fanout.UnknownChildException;
+import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.SplittableRandom;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+
+/**
+ * One seed: every operation at least once in random order, with writes in between, and then the oracle. The seed fixes
+ * the operations, but not the timing of the engine's threads.
+ */
+final class Scenario implements AutoCloseable {
+
+    private enum Operation {
+        ERASE,
+        ERASE_TENANT,
+        START_RELEASE,
+        FINISH_ROLLOUT,
+        REPARTITION,
+        REBUILD_IN_PLACE,
+        REBUILD_BESIDE,
+        PAUSE,
+        RESUME,
+        POISON,
+        REQUEUE,
+        EXPIRE_LOG,
+        PRUNE_HISTORY,
+        ATTACH,
+        CATCH_UP
+    }
+
+    private static final int EXTRA_OPERATIONS = 10;
+
+    /** The operations so far, for a failure's message. */
+    final List<String> trace = new ArrayList<>();
+
+    private final TestDatabase database;
+    private final Random random;
+    private final Primary primary = new Primary();
+    private final Application application;
+    private final Oracle oracle;
+
+    /** The last write whose log record may have expired. */
+    private long lastExpiredWrite;
+
+    Scenario(TestDatabase database, long seed) {
+        this.database = database;
+        this.random = new Random(new SplittableRandom(seed).nextLong());
+        this.application = new Application(
+                database.pool(12), 1 + random.nextInt(3), pick(List.of(3, 16, 4_096)), random.nextInt(4) == 0);
+        this.oracle = new Oracle(application, primary);
+    }
+
+    void run() throws Exception {
+        application.startRelease();
+        List<Operation> operations = new ArrayList<>(List.of(Operation.values()));
+        for (int i = 0; i < EXTRA_OPERATIONS; i++) {
+            operations.add(pick(List.of(Operation.values())));
+        }
+        Collections.shuffle(operations, random);
+        for (Operation operation : operations) {
+            write();
+            trace.add(operation + " " + perform(operation));
+        }
+        trace.add("comparing");
+        catchUp();
+        awaitOracle();
+        trace.add("repairing");
+        repair();
+        awaitOracle();
+    }
+
+    private Fanout<Connection> fanout() {
+        return application.fanout();
+    }
+
+    private <E> E pick(List<E> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    private static ConditionFactory await(String alias) {
+        return Awaitility.await(alias)
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(100))
+                .atMost(Engines.PATIENCE);
+    }
+
+    private void write() throws Exception {
+        for (int i = random.nextInt(12); i > 0; i--) {
+            EntityRef entity = pick(Primary.ENTITIES);
+            if (random.nextInt(4) == 0) {
+                primary.delete(fanout(), application.revision(), entity);
+            } else {
+                primary.save(fanout(), application.revision(), entity);
+            }
+        }
+    }
+
+    /** Performs an operation, and returns its arguments or the reason for which fanout refused it. */
+    private Object perform(Operation operation) {
+        return switch (operation) {
+            case ERASE -> erase(pick(Primary.ENTITIES));
+            case ERASE_TENANT -> eraseTenant(pick(Primary.TENANTS));
+            case START_RELEASE -> run(application::startRelease);
+            case FINISH_ROLLOUT -> run(application::finishRollout);
+            case REPARTITION ->
+                repartition(
+                        pick(List.of(Application.STREAM, Application.STREAM, Application.CHILD_STREAM)),
+                        1 + random.nextInt(4));
+            case REBUILD_IN_PLACE -> rebuild(pick(projections()), Rebuilds.Option.INCOMPLETE);
+            case REBUILD_BESIDE ->
+                rebuild(
+                        pick(List.copyOf(application.stores.keySet())),
+                        Rebuilds.Option.BESIDE,
+                        Rebuilds.Option.INCOMPLETE);
+            case PAUSE -> pause(pick(children()));
+            case RESUME -> run(this::resumeAll);
+            case POISON -> poison();
+            case REQUEUE -> run(this::requeueAll);
+            case EXPIRE_LOG -> run(this::expireLog);
+            case PRUNE_HISTORY -> fanout().rebuilds().pruneHistory(Duration.ofDays(1), true);
+            case ATTACH -> attach(random.nextInt(4) != 0);
+            case CATCH_UP -> run(this::catchUp);
+        };
+    }
+
+    private static String run(Runnable action) {
+        action.run();
+        return "";
+    }
+
+    private List<String> projections() {
+        List<String> names = new ArrayList<>(application.stores.keySet());
+        names.add(Application.TOTALS);
+        return names;
+    }
+
+    private List<String> children() {
+        List<String> names = projections();
+        names.addAll(List.of(Application.FORWARDER, Application.QUEUE));
+        return names;
+    }
+
+    private EntityRef erase(EntityRef entity) {
+        fanout().erase(entity);
+        primary.erased(entity);
+        return entity;
+    }
+
+    private String eraseTenant(String tenant) {
+        fanout().eraseTenant(tenant);
+        Primary.ENTITIES.stream()
+                .filter(entity -> entity.tenant().equals(tenant))
+                .forEach(primary::erased);
+        return tenant;
+    }
+
+    private String repartition(String stream, int partitions) {
+        try {
+            fanout().repartition(stream, partitions);
+            return stream + " to " + partitions;
+        } catch (IllegalStateException refused) {
+            return "refused: " + refused.getMessage();
+        }
+    }
+
+    /** Finishes a rollout first, as the manual says: an old node would rebuild with old code. */
+    private String rebuild(String child, Rebuilds.Option... options) {
+        application.finishRollout();
+        try {
+            fanout().rebuilds().start(child, options);
+            return child;
+        } catch (StartRefusedException refused) {
+            return "refused: " + refused.getMessage();
+        }
+    }
+
+    private String pause(String child) {
+        fanout().children().pause(child);
+        return child;
+    }
+
+    private void resumeAll() {
+        children().forEach(fanout().children()::resume);
+    }
+
+    private EntityRef poison() {
+        EntityRef entity = pick(Primary.ENTITIES);
+        application.stores.values().forEach(store -> store.poison.add(entity));
+        application.instances.values().forEach(store -> store.poison.add(entity));
+        return entity;
+    }
+
+    private void requeueAll() {
+        application.stores.values().forEach(store -> store.poison.clear());
+        application.instances.forEach((key, store) -> {
+            store.poison.clear();
+            fanout().queue(Application.QUEUE).requeue(key.get(0), key.get(1));
+        });
+        for (Children.Child child : fanout().children().list()) {
+            try {
+                fanout().children().requeue(child.name());
+            } catch (UnknownChildException switched) {
+                trace.add(child.name() + " ended before its requeue");
+            }
+        }
+    }
+
+    /** Makes all events and records 30 days old. Sometimes waits until retention has removed them. */
+    private void expireLog() {
+        if (random.nextInt(4) != 0) {
+            catchUp();
+        }
+        lastExpiredWrite = primary.writes();
+        database.execute("update fanout.event set occurred_at = occurred_at - interval '30 days'");
+        database.execute("update fanout.log set committed_at = committed_at - interval '30 days'");
+        if (random.nextBoolean()) {
+            await("retention")
+                    .until(() -> database.column(
+                                    "select stream from fanout.log where committed_at < now() - interval '20 days'"
+                                            + " group by stream, partition having count(*) > 1")
+                            .isEmpty());
+        }
+    }
+
+    private String attach(boolean fromBeginning) {
+        return application.attachLate(fromBeginning, fromBeginning ? lastExpiredWrite : primary.writes())
+                + (fromBeginning ? " from the beginning" : " at the tail");
+    }
+
+    private void catchUp() {
+        resumeAll();
+        await("drained").until(fanout()::status, Status::isDrained);
+    }
+
+    private void awaitOracle() {
+        await("oracle").untilAsserted(() -> assertThat(oracle.findings()).isEmpty());
+        assertThat(oracle.strayEvents()).isEmpty();
+    }
+
+    /** Does what the status asks of an operator. Afterwards only a queue that lost records may differ. */
+    private void repair() {
+        await("requeued and rebuilt").until(() -> {
+            requeueAll();
+            Status status = fanout().status();
+            boolean repaired = status.allChildren().stream().allMatch(child -> child.parked() == 0);
+            for (String child : projections()) {
+                Optional<Rebuild> rebuild = fanout().rebuilds().latest(child);
+                if (rebuild.isPresent() && !isSwitched(rebuild.get())) {
+                    repaired = false;
+                } else if (Oracle.needsRebuild(fanout().status(), child)) {
+                    rebuild(child, Rebuilds.Option.INCOMPLETE);
+                    repaired = false;
+                } else if (rebuild.isPresent() && application.stores.containsKey(child)) {
+                    application.stores.get(child).completeAfter = 0;
+                }
+            }
+            return repaired;
+        });
+    }
+
+    private static boolean isSwitched(Rebuild rebuild) {
+        return rebuild.state().isOver() || rebuild.state() == Rebuild.State.DROPPING;
+    }
+
+    @Override
+    public void close() {
+        application.close();
+    }
+}
