@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.spi.Causes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -139,14 +138,14 @@ public record Status(
      *     and underscores
      * @param subject the name of the affected child, or of whatever else is affected; up to 500 characters
      * @param severity how urgent the problem is
-     * @param cause what is wrong; cut to 4,000 characters
-     * @param remedy what an operator should do; cut to 4,000 characters
+     * @param cause what is wrong; stored up to 4,000 characters
+     * @param remedy what an operator should do; stored up to 4,000 characters
      */
     public record Problem(String kind, String subject, Severity severity, String cause, String remedy) {
 
         private static final Pattern KIND = Pattern.compile("[a-z0-9_]{1,64}");
 
-        /** Checks the kind and the subject, and makes the texts storable. */
+        /** Checks the kind and the subject. */
         public Problem {
             if (!KIND.matcher(kind).matches()) {
                 throw new IllegalArgumentException(
@@ -157,9 +156,8 @@ public record Status(
                         "a problem's subject has " + subject.length() + " characters; shorten it to 500");
             }
             Objects.requireNonNull(severity, "severity");
-            subject = Causes.storable(subject);
-            cause = Causes.storable(Objects.requireNonNull(cause, "cause"));
-            remedy = Causes.storable(Objects.requireNonNull(remedy, "remedy"));
+            Objects.requireNonNull(cause, "cause");
+            Objects.requireNonNull(remedy, "remedy");
         }
     }
 

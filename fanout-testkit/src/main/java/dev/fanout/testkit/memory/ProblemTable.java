@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.spi.Causes;
 import dev.fanout.Status.Problem;
 import java.time.Instant;
 import java.util.HashMap;
@@ -22,7 +23,8 @@ final class ProblemTable {
     }
 
     void report(Problem problem, Instant expiresAt) {
-        undoLog.put(rows, new Key(problem.kind(), problem.subject()), new Row(problem, expiresAt));
+        Problem stored = new Problem(problem.kind(), Causes.storable(problem.subject()), problem.severity(), Causes.storable(problem.cause()), Causes.storable(problem.remedy()));
+        undoLog.put(rows, new Key(stored.kind(), stored.subject()), new Row(stored, expiresAt));
     }
 
     void resolve(String kind, String subject) {

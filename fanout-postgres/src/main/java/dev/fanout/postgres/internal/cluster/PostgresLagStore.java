@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
+import dev.fanout.spi.Causes;
 import dev.fanout.Status;
 import dev.fanout.internal.rebuild.RebuildProblems;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
@@ -175,10 +176,10 @@ public final class PostgresLagStore implements Distances {
                 Parameters.of(statement)
                         .add(storeContext.idleTimeout())
                         .add(problem.kind())
-                        .addCause(problem.subject())
+                        .addCause(Causes.storable(problem.subject()))
                         .add(problem.severity().name())
-                        .addCause(problem.cause())
-                        .addCause(problem.remedy())
+                        .addCause(Causes.storable(problem.cause()))
+                        .addCause(Causes.storable(problem.remedy()))
                         .add(validFor.toMillis());
                 return statement.execute();
             }

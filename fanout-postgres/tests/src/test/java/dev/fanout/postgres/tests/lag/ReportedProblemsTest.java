@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class ReportedProblemsTest {
 
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final Problem WARNING = new Problem("a_gap", "it's\0", Severity.WARNING, "a gap", "close it");
+    private static final Problem WARNING = new Problem("a_gap", "it's", Severity.WARNING, "a gap", "close it");
     private static final Problem ERROR = new Problem("wrong", "search", Severity.ERROR, "it is wrong", "rebuild it");
 
     private static Fanout<Connection> open(TestDatabase database) {
@@ -38,12 +38,12 @@ class ReportedProblemsTest {
             assertThat(reader.status().problems()).containsExactly(ERROR, WARNING);
             assertThat(reader.inspect().observeStatus().isHealthy()).isFalse();
 
-            reader.resolve("a_gap", "it's\0");
+            reader.resolve("a_gap", "it's");
             assertThat(reader.status().problems()).containsExactly(ERROR);
 
             reporter.report(ERROR, Duration.ofMillis(1));
             await().atMost(Engines.PATIENCE).until(() -> reader.status().isHealthy());
-            reporter.report(WARNING, HOUR);
+            reporter.report(new Problem("a_gap", "\0", Severity.WARNING, "\0", "\0"), HOUR);
             assertThat(database.column("select kind from fanout.problem")).containsExactly("a_gap");
         }
     }
