@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Causes;
 import dev.fanout.Status.Problem;
+import dev.fanout.spi.Causes;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -23,7 +23,12 @@ final class ProblemTable {
     }
 
     void report(Problem problem, Instant expiresAt) {
-        Problem stored = new Problem(problem.kind(), Causes.storable(problem.subject()), problem.severity(), Causes.storable(problem.cause()), Causes.storable(problem.remedy()));
+        Problem stored = new Problem(
+                problem.kind(),
+                Causes.storable(problem.subject()),
+                problem.severity(),
+                Causes.storable(problem.cause()),
+                Causes.storable(problem.remedy()));
         undoLog.put(rows, new Key(stored.kind(), stored.subject()), new Row(stored, expiresAt));
     }
 

@@ -75,7 +75,8 @@ final class Application implements AutoCloseable {
             for (String type : List.of("order", "customer", "invoice")) {
                 instances.put(
                         List.of(tenant, type),
-                        DerivedStore.selfGated(ofType(type).and(entity -> entity.tenant().equals(tenant))));
+                        DerivedStore.selfGated(
+                                ofType(type).and(entity -> entity.tenant().equals(tenant))));
             }
         }
     }
@@ -112,7 +113,9 @@ final class Application implements AutoCloseable {
                 .where(revision() == 1 ? "payload.area" : "payload.region")
                 .equalTo("eu");
         builder.child(name, c -> c.of(STREAM).renamedFrom(formerName).projection(stores.get(name)))
-                .child("orders", c -> c.of(STREAM).filter(Filter.type("order.*")).selfGated(stores.get("orders")))
+                .child(
+                        "orders",
+                        c -> c.of(STREAM).filter(Filter.type("order.*")).selfGated(stores.get("orders")))
                 .child("eu", c -> c.of(STREAM).filter(inEurope).projection(stores.get("eu")))
                 .child("latest", c -> c.of(STREAM).latestOnly().selfGated(stores.get("latest")))
                 .child(TOTALS, c -> c.of(STREAM).transactional(totals))
@@ -126,12 +129,14 @@ final class Application implements AutoCloseable {
         }
         Fanout<Connection> node = builder.build();
         nodes.add(node);
-        instances.keySet().forEach(key -> node.queue(QUEUE)
-                .register(InstanceSpec.of(key.get(0), key.get(1)).filter(Filter.type(key.get(1) + ".*"))));
+        instances
+                .keySet()
+                .forEach(key -> node.queue(QUEUE)
+                        .register(InstanceSpec.of(key.get(0), key.get(1)).filter(Filter.type(key.get(1) + ".*"))));
         node.start();
-        node.queue(QUEUE).consume(ConsumerSpec.of(item -> instances
-                .get(List.of(item.tenant(), item.instance()))
-                .apply(item.event())));
+        node.queue(QUEUE)
+                .consume(ConsumerSpec.of(item ->
+                        instances.get(List.of(item.tenant(), item.instance())).apply(item.event())));
     }
 
     private static void addUpcasters(FanoutBuilder<Connection> builder, String type) {
@@ -139,7 +144,8 @@ final class Application implements AutoCloseable {
             payload.put("region", payload.remove("area"));
             payload.put("amount", payload.remove("sum"));
         }));
-        builder.upcaster(Upcaster.ofMap(type + ".deleted", 1, payload -> payload.put("region", payload.remove("area"))));
+        builder.upcaster(
+                Upcaster.ofMap(type + ".deleted", 1, payload -> payload.put("region", payload.remove("area"))));
     }
 
     /** Closes the nodes of earlier releases. */

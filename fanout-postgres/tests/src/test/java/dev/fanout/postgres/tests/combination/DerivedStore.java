@@ -6,11 +6,9 @@ import dev.fanout.Event;
 import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
@@ -75,7 +73,10 @@ final class DerivedStore implements Projection, Generations<Projection> {
         }
         Row row = new Row(event.gateVersion(), event.deleted() ? null : amountOf(event));
         rows(generation)
-                .merge(event.entity(), row, (old, next) -> comparesVersions && old.version() >= next.version() ? old : next);
+                .merge(
+                        event.entity(),
+                        row,
+                        (old, next) -> comparesVersions && old.version() >= next.version() ? old : next);
         return Outcome.applied();
     }
 

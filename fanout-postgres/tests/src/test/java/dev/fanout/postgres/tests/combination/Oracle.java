@@ -55,8 +55,10 @@ final class Oracle {
     /** Returns the events that reached a store whose filter excludes their entity. */
     List<String> strayEvents() {
         List<String> events = new ArrayList<>();
-        application.stores.forEach((name, store) -> store.strayEvents.forEach(event -> events.add(name + ": " + event)));
-        application.instances.forEach((key, store) -> store.strayEvents.forEach(event -> events.add(key + ": " + event)));
+        application.stores.forEach(
+                (name, store) -> store.strayEvents.forEach(event -> events.add(name + ": " + event)));
+        application.instances.forEach(
+                (key, store) -> store.strayEvents.forEach(event -> events.add(key + ": " + event)));
         return events;
     }
 

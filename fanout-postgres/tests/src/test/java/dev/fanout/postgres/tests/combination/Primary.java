@@ -50,8 +50,8 @@ final class Primary {
     void delete(Fanout<Connection> fanout, int revision, EntityRef entity) throws Exception {
         if (amounts.remove(entity) != null) {
             Map<String, Object> payload = Map.of(revision == 1 ? "area" : "region", region(entity));
-            fanout.inTransaction(
-                    tx -> fanout.append(tx, Append.to(entity).deleted(entity.type() + ".deleted", payload)));
+            fanout.inTransaction(tx ->
+                    fanout.append(tx, Append.to(entity).deleted(entity.type() + ".deleted", payload)));
             lastWrites.put(entity, ++writes);
         }
     }

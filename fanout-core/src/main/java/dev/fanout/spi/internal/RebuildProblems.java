@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.rebuild;
+package dev.fanout.spi.internal;
 
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
