@@ -100,7 +100,7 @@ final class Scenario implements AutoCloseable {
     private static ConditionFactory await(String alias) {
         return Awaitility.await(alias)
                 .pollInSameThread()
-                .pollInterval(Duration.ofMillis(100))
+                .pollInterval(Duration.ofMillis(200))
                 .atMost(Engines.PATIENCE);
     }
 
@@ -259,23 +259,45 @@ final class Scenario implements AutoCloseable {
 
     /** Does what the status asks of an operator. Afterwards only a queue that lost records may differ. */
     private void repair() {
-        await("requeued and rebuilt").until(() -> {
-            requeueAll();
-            Status status = fanout().status();
-            boolean repaired = status.allChildren().stream().allMatch(child -> child.parked() == 0);
-            for (String child : projections()) {
-                Optional<Rebuild> rebuild = fanout().rebuilds().latest(child);
-                if (rebuild.isPresent() && !isSwitched(rebuild.get())) {
-                    repaired = false;
-                } else if (Oracle.needsRebuild(fanout().status(), child)) {
-                    rebuild(child, Rebuilds.Option.INCOMPLETE);
-                    repaired = false;
-                } else if (rebuild.isPresent() && application.stores.containsKey(child)) {
-                    application.stores.get(child).completeAfter = 0;
-                }
+        await("repaired").untilAsserted(() -> assertThat(repairOnce()).isEmpty());
+    }
+
+    /** Returns what is still to be repaired. */
+    private List<Object> repairOnce() {
+        requeueAll();
+        List<String> idle = new ArrayList<>();
+        List<Object> open = new ArrayList<>();
+        for (String child : projections()) {
+            Optional<Rebuild> rebuild = fanout().rebuilds().latest(child);
+            if (rebuild.isPresent() && !isSwitched(rebuild.get())) {
+                open.add(rebuild.get());
+            } else {
+                idle.add(child);
             }
-            return repaired;
-        });
+        }
+        Status status = fanout().status();
+        status.allChildren().stream().filter(child -> child.parked() > 0).forEach(open::add);
+        for (Status.Child child : status.otherChildren()) {
+            if (child.lost() > 0
+                    && reports(status, "switch_blocked", child.child().replaceAll("@.*", ""))) {
+                fanout().rebuilds().forceSwitch(child.child().replaceAll("@.*", ""));
+            }
+        }
+        for (String child : idle) {
+            if (Oracle.needsRebuild(status, child)) {
+                open.add(rebuild(child, Rebuilds.Option.INCOMPLETE));
+            } else if (application.stores.containsKey(child)
+                    && fanout().rebuilds().latest(child).isPresent()) {
+                application.stores.get(child).completeAfter = 0;
+            }
+        }
+        return open;
+    }
+
+    private static boolean reports(Status status, String kind, String child) {
+        return status.problems().stream()
+                .anyMatch(problem ->
+                        problem.kind().equals(kind) && problem.subject().equals(child));
     }
 
     private static boolean isSwitched(Rebuild rebuild) {
