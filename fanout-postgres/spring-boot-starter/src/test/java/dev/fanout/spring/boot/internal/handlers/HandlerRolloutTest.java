@@ -89,8 +89,7 @@ class HandlerRolloutTest {
     }
 
     private ApplicationContextRunner runner(Class<?>... beans) {
-        return Applications.runner(database.pool(6), beans)
-                .withPropertyValues("fanout.streams.orders.partitions=4");
+        return Applications.runner(database.pool(6), beans).withPropertyValues("fanout.streams.orders.partitions=4");
     }
 
     private ApplicationContextRunner oldRelease() {
@@ -144,7 +143,11 @@ class HandlerRolloutTest {
                         .withPropertyValues("fanout.append-only=true")
                         .run(web -> {
                             appendOrders(web);
-                            await().atMost(TIMEOUT).until(() -> RECEIVED.keySet().stream().filter(key -> key.startsWith("mail")).count() == ORDERS);
+                            await().atMost(TIMEOUT)
+                                    .until(() -> RECEIVED.keySet().stream()
+                                                    .filter(key -> key.startsWith("mail"))
+                                                    .count()
+                                            == ORDERS);
                             newRelease().run(worker -> awaitEach("order.placed", "order.paid", "order.shipped"));
                         }));
     }
