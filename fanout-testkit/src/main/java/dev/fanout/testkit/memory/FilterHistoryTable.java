@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.internal.topology.FilterHistories;
-import dev.fanout.internal.topology.FilterHistories.FilterHistory;
+import dev.fanout.spi.internal.FilterHistories;
+import dev.fanout.spi.internal.FilterHistories.FilterHistory;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;

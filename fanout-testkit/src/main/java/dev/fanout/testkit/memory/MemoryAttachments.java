@@ -2,7 +2,6 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
-import dev.fanout.internal.topology.FilterHistories;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.DeclarationChanges;
@@ -11,6 +10,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Upstream;
+import dev.fanout.spi.internal.FilterHistories;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;

@@ -2,7 +2,6 @@
 package dev.fanout.postgres.internal.topology;
 
 import dev.fanout.EntityRef;
-import dev.fanout.internal.topology.FilterHistories;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
@@ -13,6 +12,7 @@ import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Upstream;
+import dev.fanout.spi.internal.FilterHistories;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

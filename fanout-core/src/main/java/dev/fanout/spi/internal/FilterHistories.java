@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.topology;
+package dev.fanout.spi.internal;
 
 import java.util.Collection;
 import java.util.List;
