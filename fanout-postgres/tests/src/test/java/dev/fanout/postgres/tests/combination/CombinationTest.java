@@ -29,7 +29,7 @@ class CombinationTest {
     private static final long FIRST_SEED = Long.getLong("fanout.seed", 1);
     private static final long SEEDS = Long.getLong("fanout.combinations", Long.getLong("fanout.seed") == null ? 6 : 1);
 
-    private final ExecutorService threads = Executors.newFixedThreadPool(3);
+    private final ExecutorService threads = Executors.newFixedThreadPool(SEEDS > 20 ? 6 : 3);
     private final DatabaseTemplate template;
 
     CombinationTest(TestDatabase database) {
