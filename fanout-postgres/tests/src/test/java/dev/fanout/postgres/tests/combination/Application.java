@@ -40,8 +40,8 @@ final class Application implements AutoCloseable {
 
     /** Retention runs every 60 reconcile intervals. The long lease keeps a busy machine from causing takeovers. */
     private static final Settings SETTINGS = Engines.BRISK
-            .reconcileInterval(Duration.ofMillis(40))
-            .leaseLength(Duration.ofSeconds(5))
+            .pollInterval(Duration.ofMillis(500))
+            .leaseLength(Duration.ofSeconds(6))
             .checkpointInterval(Duration.ofMillis(20));
 
     /** The stores of the projections, by the child's current name. */

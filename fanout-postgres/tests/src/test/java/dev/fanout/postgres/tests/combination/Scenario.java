@@ -66,7 +66,7 @@ final class Scenario implements AutoCloseable {
         this.database = database;
         this.random = new Random(new SplittableRandom(seed).nextLong());
         this.application = new Application(
-                database.pool(12), 1 + random.nextInt(3), pick(List.of(3, 16, 4_096)), random.nextInt(4) == 0);
+                database.pool(8), 1 + random.nextInt(3), pick(List.of(3, 16, 4_096)), random.nextInt(4) == 0);
         this.oracle = new Oracle(application, primary);
     }
 
@@ -225,7 +225,7 @@ final class Scenario implements AutoCloseable {
         }
     }
 
-    /** Makes all events and records 30 days old. Sometimes waits until retention has removed them. */
+    /** Makes all events and records 30 days old. Usually waits until retention has removed them. */
     private void expireLog() {
         if (random.nextInt(4) != 0) {
             catchUp();
@@ -233,7 +233,7 @@ final class Scenario implements AutoCloseable {
         lastExpiredWrite = primary.writes();
         database.execute("update fanout.event set occurred_at = occurred_at - interval '30 days'");
         database.execute("update fanout.log set committed_at = committed_at - interval '30 days'");
-        if (random.nextBoolean()) {
+        if (random.nextInt(4) != 0) {
             await("retention")
                     .until(() -> database.column(
                                     "select stream from fanout.log where committed_at < now() - interval '20 days'"
