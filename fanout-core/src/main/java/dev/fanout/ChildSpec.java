@@ -2,6 +2,7 @@
 package dev.fanout;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,7 @@ public final class ChildSpec<T> {
     private @Nullable String filterFunction;
     private int concurrency = 1;
     private boolean latestOnly;
+    private List<Duration> retrySchedule = List.of();
     private @Nullable String origin;
     private @Nullable String renamedFrom;
 
@@ -62,6 +64,7 @@ public final class ChildSpec<T> {
         this.filterFunction = other.filterFunction;
         this.concurrency = other.concurrency;
         this.latestOnly = other.latestOnly;
+        this.retrySchedule = other.retrySchedule;
         this.origin = other.origin;
         this.renamedFrom = other.renamedFrom;
     }
@@ -270,6 +273,36 @@ public final class ChildSpec<T> {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.latestOnly = true;
         return copy;
+    }
+
+    /**
+     * Requeues parked entities and a queue's dead items automatically. By default they wait for an operator. The first
+     * retry follows the parking by the first interval, and each further one follows the last failure by the next
+     * interval. The last interval repeats until the event succeeds or is discarded. Progress is stored, so it survives
+     * restarts.
+     *
+     * <p>{@link Outcome#park} and undecodable payloads are not retried. Dead items block nothing, so a retried item can
+     * arrive after later events of its entity.
+     *
+     * @param intervals each from 1 ms to 365 days, such as 5 minutes, 1 hour, 6 hours and 1 day; none for no retries
+     * @return the declaration
+     * @throws IllegalArgumentException if an interval is out of range
+     */
+    public ChildSpec<T> retrySchedule(Duration... intervals) {
+        ChildSpec<T> copy = new ChildSpec<>(this);
+        copy.retrySchedule = List.of(intervals);
+        for (Duration interval : copy.retrySchedule) {
+            if (interval.compareTo(Duration.ofMillis(1)) < 0 || interval.compareTo(LONGEST_DELAY) > 0) {
+                throw new IllegalArgumentException("child " + name + ": retry interval " + interval + "; use 1 ms to "
+                        + LONGEST_DELAY.toDays() + " days");
+            }
+        }
+        return copy;
+    }
+
+    /** {@return the intervals between automatic requeues, or an empty list for none} */
+    public List<Duration> retryIntervals() {
+        return retrySchedule;
     }
 
     /**

@@ -228,8 +228,22 @@ public interface Cursors<T> {
      * @param attempts the number of attempts to add to the entity's count
      * @param answered the {@link Parked.Request#asks} of the request that this completes; 0 for none. A later request
      *     stays pending
+     * @param retryable whether a retry schedule may requeue the entity
      */
-    record Blocked(long entityNo, long version, String cause, int attempts, int answered) {
+    record Blocked(long entityNo, long version, String cause, int attempts, int answered, boolean retryable) {
+
+        /**
+         * Creates a failure that no retry schedule requeues.
+         *
+         * @param entityNo the entity number
+         * @param version the version of the failed event
+         * @param cause the error message
+         * @param attempts the number of attempts to add to the entity's count
+         * @param answered the request that this completes; 0 for none
+         */
+        public Blocked(long entityNo, long version, String cause, int attempts, int answered) {
+            this(entityNo, version, cause, attempts, answered, false);
+        }
 
         /** Sanitizes and truncates the cause, so that an error message can never make parking fail. */
         public Blocked {

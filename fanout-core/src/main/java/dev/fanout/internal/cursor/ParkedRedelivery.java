@@ -14,6 +14,7 @@ import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.runtime.DeferredEventException;
+import dev.fanout.internal.runtime.FailureVerdict;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
@@ -359,7 +360,13 @@ final class ParkedRedelivery<T> {
         }
 
         private Blocked blocked(LogRecord rejected, Outcome cause) {
-            return new Blocked(entity, rejected.event().version(), DeliveryResult.describe(cause), 1, request.asks());
+            return new Blocked(
+                    entity,
+                    rejected.event().version(),
+                    DeliveryResult.describe(cause),
+                    1,
+                    request.asks(),
+                    !FailureVerdict.isPermanent(cause));
         }
 
         /**

@@ -64,7 +64,12 @@ public final class RetryTracker {
 
         public Blocked blocked() {
             return new Blocked(
-                    record.entityNo(), record.event().version(), DeliveryResult.describe(failure), attempts, 0);
+                    record.entityNo(),
+                    record.event().version(),
+                    DeliveryResult.describe(failure),
+                    attempts,
+                    0,
+                    !FailureVerdict.isPermanent(failure));
         }
     }
 

@@ -20,7 +20,9 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Incarnation;
 import dev.fanout.spi.Leases.Node;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -44,6 +46,9 @@ final class Housekeeping<T> {
     private final LateStartMonitor lateStartMonitor;
     private final WorkerRunner historyRetention;
     private final WorkerRunner rebuildRequests;
+    private final RetryScheduleWorker retryScheduleWorker;
+    private final WorkerRunner scheduledRetries;
+    private Optional<Duration> shortestRetryInterval = Optional.empty();
     private volatile @Nullable Lease retentionLease;
 
     Housekeeping(NodeContext<T> node, ChildRegistry<T> childRegistry, Runnable onRestore) {
@@ -57,6 +62,8 @@ final class Housekeeping<T> {
         this.lateStartMonitor = new LateStartMonitor(node.store(), config.settings());
         this.historyRetention = node.runner(
                 new HistoryRetentionWorker(() -> retentionLease, node.store(), config.settings(), node.leaseGuard()));
+        this.retryScheduleWorker = new RetryScheduleWorker(node.store(), childRegistry, node.layout());
+        this.scheduledRetries = node.runner(retryScheduleWorker);
         this.rebuildRequests =
                 node.runner(new RebuildRequestWorker(new RebuildPlanner<>(node.store(), config, childRegistry)));
     }
@@ -81,15 +88,24 @@ final class Housekeeping<T> {
         }
     }
 
-    /** Stops history retention and rebuild requests. The future completes when their last steps have ended. */
+    /** Stops the background workers. The future completes when their last steps have ended. */
     Future<Void> stop() {
-        return CompletableFuture.allOf(historyRetention.stop(), rebuildRequests.stop());
+        return CompletableFuture.allOf(historyRetention.stop(), rebuildRequests.stop(), scheduledRetries.stop());
     }
 
     /** Executes requests on another thread, because starting a rebuild counts the history and may call user code. */
     void executeRebuildRequests(Set<String> children) {
         if (children.stream().anyMatch(child -> childRegistry.find(child).isPresent())) {
             rebuildRequests.signal();
+        }
+    }
+
+    /** Starts the scheduled retries, or adapts their polling after a child was attached at run time. */
+    void scheduleRetries() {
+        Optional<Duration> shortest = retryScheduleWorker.shortestInterval();
+        if (!shortest.equals(shortestRetryInterval)) {
+            shortestRetryInterval = shortest;
+            scheduledRetries.signal();
         }
     }
 

@@ -354,6 +354,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         }
         filterRollout.onSurvey(survey.layout(), alive, membership.isWithdrawn());
         cursors.onSurvey(survey);
+        housekeeping.scheduleRetries();
         housekeeping.executeRebuildRequests(survey.requestedRebuilds());
     }
 

@@ -5,6 +5,7 @@ import dev.fanout.spi.Blocks.Block;
 import dev.fanout.spi.Blocks.Decided;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -18,6 +19,7 @@ final class BlockTable {
 
     private final Map<BlockKey, BlockRow> blocks =
             new TreeMap<>(Comparator.comparingLong(BlockKey::instance).thenComparingLong(BlockKey::entityNo));
+    private final Map<BlockKey, Integer> scheduledRetries = new HashMap<>();
     private final UndoLog undoLog;
 
     BlockTable(UndoLog undoLog) {
@@ -73,6 +75,7 @@ final class BlockTable {
         find(decided.instance(), decided.entityNo())
                 .ifPresent(blockRow -> undoLog.removeIf(blockRow.events(), version -> version <= decided.upTo()));
         if (decided.upTo() == Decided.ALL) {
+            undoLog.remove(scheduledRetries, new BlockKey(decided.instance(), decided.entityNo()));
             undoLog.remove(blocks, new BlockKey(decided.instance(), decided.entityNo()));
         }
     }
@@ -89,5 +92,17 @@ final class BlockTable {
                 blockRow.partition(),
                 blockRow.triedAt());
         return undoLog.removeIf(blockRow.events(), version -> discard);
+    }
+
+    /** Counts a retry if the entity is parked and due, and returns whether it is. */
+    boolean takeIfDue(BlockRow row, RetrySchedule schedule) {
+        BlockKey key = new BlockKey(row.block().instance(), row.block().entityNo());
+        int retries = scheduledRetries.getOrDefault(key, 0);
+        boolean due = row.block().parked() && schedule.isDue(row.triedAt(), retries);
+        if (due) {
+            undoLog.put(scheduledRetries, key, retries + 1);
+            put(row.block(), row.partition(), schedule.now());
+        }
+        return due;
     }
 }

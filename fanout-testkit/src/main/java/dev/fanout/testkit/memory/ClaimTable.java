@@ -39,6 +39,11 @@ final class ClaimTable {
     /** Per instance queue, the last item in flight at the time of a claim. */
     private final Map<Long, Long> last = new HashMap<>();
 
+    private final Map<ItemKey, Integer> scheduledRetries = new HashMap<>();
+
+    /** The last attempt of each item that ended with a counted failure. */
+    private final Map<ItemKey, Integer> retryableAttempts = new HashMap<>();
+
     private final UndoLog undoLog;
     private final QueueTable queues;
 
@@ -298,7 +303,10 @@ final class ClaimTable {
         }
         boolean owned = owned(claim).isPresent();
         if (owned) {
-            undoLog.remove(unsettledItems, new ItemKey(claim.line(), claim.no()));
+            ItemKey key = new ItemKey(claim.line(), claim.no());
+            undoLog.remove(unsettledItems, key);
+            undoLog.remove(scheduledRetries, key);
+            undoLog.remove(retryableAttempts, key);
             releaseNext(claim.line(), claim.entityNo(), now);
         }
         return owned;
@@ -314,6 +322,9 @@ final class ClaimTable {
         owned.ifPresent(entry -> {
             UnsettledItem next =
                     update.failed() ? entry.failed(update.attempts(), String.valueOf(update.cause()), now) : entry;
+            if (update.failed() && update.attempts() > 0) {
+                undoLog.put(retryableAttempts, new ItemKey(claim.line(), claim.no()), entry.attempts());
+            }
             ItemState itemState = update.inFlight() ? ItemState.IN_FLIGHT : ItemState.WAITING;
             put(next.itemState() == ItemState.DEAD ? next : next.to(itemState, now.plus(update.after())));
             releaseNext(claim.line(), claim.entityNo(), now);
@@ -362,6 +373,23 @@ final class ClaimTable {
                 .filter(entry -> entry.itemState() == ItemState.DEAD)
                 .sorted(Comparator.comparing(UnsettledItem::since))
                 .toList();
+    }
+
+    /** Requeues the dead items of an instance that are due, and returns their number. */
+    int retry(long instanceNo, RetrySchedule schedule, int limit) {
+        int requeued = 0;
+        for (UnsettledItem entry : dead(instanceNo)) {
+            ItemKey key = new ItemKey(instanceNo, entry.item().no());
+            int retries = scheduledRetries.getOrDefault(key, 0);
+            boolean retryable = retryableAttempts.getOrDefault(key, 0) == entry.attempts()
+                    || entry.cause().equals(LEASE_EXPIRED);
+            if (requeued < limit && retryable && schedule.isDue(entry.since(), retries)) {
+                undoLog.put(scheduledRetries, key, retries + 1);
+                requeueDead(entry, schedule.now());
+                requeued++;
+            }
+        }
+        return requeued;
     }
 
     void requeueDead(UnsettledItem entry, Instant now) {

@@ -7,13 +7,16 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked;
+import dev.fanout.spi.internal.ScheduledRetries;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /** Implements {@link Parked} in memory. */
-final class MemoryParked implements Parked {
+final class MemoryParked implements Parked, ScheduledRetries {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -95,5 +98,47 @@ final class MemoryParked implements Parked {
     @Override
     public List<ParkedCause> causes(Layout.Attachment attachment, int limit) {
         return nodeConnection.read(() -> database.parked.causes(attachment, limit));
+    }
+
+    @Override
+    public int retryParked(Layout.Attachment attachment, List<Duration> schedule, int limit) {
+        return (int) notifying(attachment, () -> database.parked.retry(attachment, current(schedule), limit));
+    }
+
+    @Override
+    public int retryDead(String queue, List<Duration> schedule, int limit) {
+        return nodeConnection.write(() -> {
+            int requeued = 0;
+            for (QueueTable.InstanceRow instance : instances(queue)) {
+                requeued += database.claims.retry(instance.no(), current(schedule), limit - requeued);
+            }
+            return requeued;
+        });
+    }
+
+    @Override
+    public List<InstanceEntity> takeDueInstanceEntities(String queue, List<Duration> schedule, int limit) {
+        return nodeConnection.write(() -> {
+            List<InstanceEntity> due = new ArrayList<>();
+            BlockTable blocks = database.queues.blocks;
+            for (QueueTable.InstanceRow instance : instances(queue)) {
+                for (BlockTable.BlockRow row : blocks.rows(instance.no()).toList()) {
+                    if (due.size() < limit && blocks.takeIfDue(row, current(schedule))) {
+                        EntityRef entity =
+                                database.entities.name(row.block().entityNo()).orElseThrow();
+                        due.add(new InstanceEntity(instance.spec().id(), entity));
+                    }
+                }
+            }
+            return due;
+        });
+    }
+
+    private List<QueueTable.InstanceRow> instances(String queue) {
+        return database.queues.instances(queue).filter(row -> !row.removed()).toList();
+    }
+
+    private RetrySchedule current(List<Duration> schedule) {
+        return new RetrySchedule(schedule, database.clock.instant());
     }
 }

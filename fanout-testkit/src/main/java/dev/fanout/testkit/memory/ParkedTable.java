@@ -42,6 +42,7 @@ final class ParkedTable {
 
     private final Map<ParkedKey, ParkedRow> entities = new HashMap<>();
     private final Map<ParkedKey, NavigableMap<Long, LogTable.LogRow>> events = new HashMap<>();
+    private final Map<ParkedKey, Integer> scheduledRetries = new HashMap<>();
     private final UndoLog undoLog;
     private long requestCount;
 
@@ -142,6 +143,9 @@ final class ParkedTable {
         for (Blocked entry : checkpoint.parking().blocked()) {
             ParkedKey parkedKey = new ParkedKey(checkpoint.attachment().no(), entry.entityNo());
             ParkedRow known = entities.get(parkedKey);
+            if (known == null || known.cause().version() != entry.version()) {
+                undoLog.remove(scheduledRetries, parkedKey);
+            }
             ParkedRow row =
                     new ParkedRow(parkedKey, checkpoint.partition(), entry, entry.attempts(), now, now, 0, null);
             undoLog.put(entities, parkedKey, known == null ? row : known.retried(entry, now));
@@ -249,6 +253,21 @@ final class ParkedTable {
         return requestEach(rows(attachment).filter(row -> row.causeKey().equals(key)), action);
     }
 
+    /** Requests a requeue of the entities that are due, and returns their number. */
+    int retry(Layout.Attachment attachment, RetrySchedule schedule, int limit) {
+        List<ParkedRow> due = oldestFirst(attachment)
+                .filter(row -> row.requestCount() == null && row.cause().retryable())
+                .filter(row -> schedule.isDue(row.lastTriedAt(), retries(row)))
+                .limit(limit)
+                .toList();
+        due.forEach(row -> undoLog.put(scheduledRetries, row.parkedKey(), retries(row) + 1));
+        return (int) requestEach(due.stream(), Wish.REQUEUE);
+    }
+
+    private int retries(ParkedRow row) {
+        return scheduledRetries.getOrDefault(row.parkedKey(), 0);
+    }
+
     private long requestEach(Stream<ParkedRow> rows, Wish action) {
         List<ParkedRow> selected = rows.sorted(
                         Comparator.comparingLong(row -> row.parkedKey().entity()))
@@ -279,7 +298,13 @@ final class ParkedTable {
                     new ParkedRow(
                             row.parkedKey(),
                             row.partition(),
-                            new Blocked(was.entityNo(), was.version(), Erasures.CAUSE, was.attempts(), was.answered()),
+                            new Blocked(
+                                    was.entityNo(),
+                                    was.version(),
+                                    Erasures.CAUSE,
+                                    was.attempts(),
+                                    was.answered(),
+                                    was.retryable()),
                             row.attempts(),
                             row.parkedAt(),
                             row.lastTriedAt(),

@@ -79,6 +79,14 @@ public @interface FanoutConsumer {
     String delay() default "0s";
 
     /**
+     * The intervals at which dead items are requeued automatically. Requires {@link #stream()}.
+     *
+     * @return comma-separated durations such as {@code 5m, 1h, 6h, 1d}, of which the last repeats; empty for no retries
+     * @see dev.fanout.ChildSpec#retrySchedule
+     */
+    String retrySchedule() default "";
+
+    /**
      * The instance to register and consume. Each start overwrites its options with those of this annotation, except that its
      * filter keeps what other running processes {@linkplain dev.fanout.Queue#declare declare}.
      *

@@ -101,6 +101,14 @@ public @interface FanoutProjection {
     String delay() default "0s";
 
     /**
+     * The intervals at which parked entities are requeued automatically.
+     *
+     * @return comma-separated durations such as {@code 5m, 1h, 6h, 1d}, of which the last repeats; empty for no retries
+     * @see dev.fanout.ChildSpec#retrySchedule
+     */
+    String retrySchedule() default "";
+
+    /**
      * How many entities of one partition are handled at a time. Not for a transactional projection.
      *
      * @return 1 to 256

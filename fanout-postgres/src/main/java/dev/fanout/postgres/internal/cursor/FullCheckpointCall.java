@@ -152,7 +152,8 @@ final class FullCheckpointCall {
                     .add(blocked.stream().mapToLong(Blocked::version).toArray())
                     .addCauses(blocked.stream().map(Blocked::cause).toArray(String[]::new))
                     .add(blocked.stream().mapToInt(Blocked::attempts).toArray())
-                    .add(blocked.stream().mapToInt(Blocked::answered).toArray());
+                    .add(blocked.stream().mapToInt(Blocked::answered).toArray())
+                    .add(retryable());
         }
         if (!parked.isEmpty()) {
             parameters
@@ -198,5 +199,13 @@ final class FullCheckpointCall {
                 .add(routes.stream().mapToInt(Route::lane).toArray())
                 .add(routes.stream().mapToInt(Route::stream).toArray())
                 .add(routes.stream().mapToInt(OutboxPartition::of).toArray());
+    }
+
+    private boolean[] retryable() {
+        boolean[] retryable = new boolean[blocked.size()];
+        for (int i = 0; i < retryable.length; i++) {
+            retryable[i] = blocked.get(i).retryable();
+        }
+        return retryable;
     }
 }

@@ -13,10 +13,12 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked;
+import dev.fanout.spi.internal.ScheduledRetries;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Reads parked events, and records requeue and discard requests. The partition's owner executes them ({@link
  * FullCheckpointCall}).
  */
-public final class PostgresParked implements Parked {
+public final class PostgresParked implements Parked, ScheduledRetries {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -162,6 +164,55 @@ public final class PostgresParked implements Parked {
                     .add(action.name());
             return MultiResults.of(statement).number();
         }
+    }
+
+    @Override
+    public int retryParked(Attachment attachment, List<Duration> schedule, int limit) {
+        return connectionRunner.autocommit("retrying parked entities", connection -> {
+            long requested;
+            try (PreparedStatement statement = prepareRetry(connection, "cursor/retry-parked")) {
+                Parameters.of(statement)
+                        .add(micros(schedule))
+                        .add(attachment.no())
+                        .add(limit);
+                requested = MultiResults.of(statement).skip(1).number();
+            }
+            if (requested > 0) {
+                notifyOwners(connection);
+            }
+            return (int) requested;
+        });
+    }
+
+    @Override
+    public int retryDead(String queue, List<Duration> schedule, int limit) {
+        return connectionRunner.autocommit("retrying dead items", connection -> {
+            try (PreparedStatement statement = prepareRetry(connection, "cursor/retry-dead")) {
+                Parameters.of(statement).add(micros(schedule)).add(queue).add(limit);
+                return (int) MultiResults.of(statement).skip(1).number();
+            }
+        });
+    }
+
+    @Override
+    public List<InstanceEntity> takeDueInstanceEntities(String queue, List<Duration> schedule, int limit) {
+        return connectionRunner.autocommit("retrying entities that are parked for instances", connection -> {
+            try (PreparedStatement statement = prepareRetry(connection, "cursor/take-due-blocks")) {
+                Parameters.of(statement).add(micros(schedule)).add(queue).add(limit);
+                return MultiResults.of(statement)
+                        .skip(1)
+                        .all(row -> new InstanceEntity(
+                                row.getString(1), new EntityRef(row.getString(2), row.getString(3), row.getString(4))));
+            }
+        });
+    }
+
+    private PreparedStatement prepareRetry(Connection connection, String name) throws SQLException {
+        return connection.prepareStatement(statements.chain("jdbc/plan-by-index", name));
+    }
+
+    private static long[] micros(List<Duration> schedule) {
+        return schedule.stream().mapToLong(EventRowMapper::micros).toArray();
     }
 
     private void notifyOwners(Connection connection) throws SQLException {

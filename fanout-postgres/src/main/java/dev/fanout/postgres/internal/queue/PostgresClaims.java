@@ -268,14 +268,23 @@ public final class PostgresClaims implements Claims {
 
     private PipelinedTransactions.Pipeline<List<Claim>> holdPipeline(List<Claim> claims, Holding how, String commit) {
         return (connection, opening, openingResults) -> {
-            String sql = statements.chain(opening, commit, "queue/hold-items");
+            boolean retryable = how.failed() && how.attempts() > 0;
+            String sql = retryable
+                    ? statements.chain(opening, commit, "queue/hold-items", "queue/mark-retryable")
+                    : statements.chain(opening, commit, "queue/hold-items");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                items(Parameters.of(statement).add(storeContext.idleTimeout()), claims)
+                Parameters parameters = items(Parameters.of(statement).add(storeContext.idleTimeout()), claims)
                         .add(how.inFlight() ? "IN_FLIGHT" : "WAITING")
                         .add(EventRowMapper.micros(how.after()))
                         .add(how.failed() ? 1 : 0)
                         .add(how.failed() ? how.attempts() : Integer.MAX_VALUE)
                         .addCause(how.cause());
+                if (retryable) {
+                    parameters
+                            .add(numbers(claims, Claim::line))
+                            .add(numbers(claims, Claim::no))
+                            .add(attempts(claims));
+                }
                 return claimsAtIndexes(
                         claims,
                         MultiResults.of(statement).skip(openingResults + 1).rows());

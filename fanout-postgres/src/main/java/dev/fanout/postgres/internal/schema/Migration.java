@@ -47,6 +47,7 @@ record Migration(String version, String script, int checksum) {
         "V16__problems.sql",
         "V17__incomplete_stores.sql",
         "V18__erasure_recipients.sql",
+        "V19__scheduled_retries.sql",
     };
 
     static List<Migration> all() {

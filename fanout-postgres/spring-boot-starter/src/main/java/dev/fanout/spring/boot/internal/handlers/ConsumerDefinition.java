@@ -75,8 +75,16 @@ record ConsumerDefinition(
                 "renamedFrom", annotation.renamedFrom(), text -> text.isEmpty() ? named : named.renamedFrom(text));
         ChildSpec<Connection> fed =
                 bean.attribute("stream", annotation.stream(), text -> text.isEmpty() ? renamed : renamed.of(text));
-        ChildSpec<Connection> queue =
+        ChildSpec<Connection> delayed =
                 bean.attribute("delay", annotation.delay(), text -> fed.delay(HandlerBean.duration(text)));
+        ChildSpec<Connection> queue = bean.attribute(
+                "retrySchedule",
+                annotation.retrySchedule(),
+                text -> delayed.retrySchedule(HandlerBean.durations(text)));
+        if (queue.stream() == null && !queue.retryIntervals().isEmpty()) {
+            throw bean.refused("retrySchedule belongs to the queue's declaration; set stream to declare the queue, or"
+                    + " move retrySchedule there");
+        }
         if (queue.stream() == null && !queue.delay().isZero()) {
             throw bean.refused(
                     "delay belongs to the queue's declaration; set stream to declare the queue, or remove delay");
@@ -142,6 +150,12 @@ record ConsumerDefinition(
                 && !Objects.equals(queue.renamedFrom(), other.queue.renamedFrom())) {
             throw bean.refused(other.bean + " declares queue '" + queue.name()
                     + "' with another renamedFrom; set the same value on both");
+        }
+        if (queue.stream() != null
+                && other.queue.stream() != null
+                && !queue.retryIntervals().equals(other.queue.retryIntervals())) {
+            throw bean.refused(other.bean + " declares queue '" + queue.name()
+                    + "' with another retrySchedule; set the same value on both");
         }
     }
 

@@ -83,6 +83,12 @@ record HandlerBean(String name, Class<?> type, ConfigurableListableBeanFactory f
         }
     }
 
+    static Duration[] durations(String text) {
+        return text.isBlank()
+                ? new Duration[0]
+                : Arrays.stream(text.split(",", -1)).map(HandlerBean::duration).toArray(Duration[]::new);
+    }
+
     static Duration duration(String text) {
         try {
             return DurationStyle.detectAndParse(text.strip());

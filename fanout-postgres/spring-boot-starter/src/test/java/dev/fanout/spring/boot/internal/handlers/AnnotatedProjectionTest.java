@@ -165,6 +165,7 @@ class AnnotatedProjectionTest {
                 filter = "{\"where\": {\"payload.sku\": \"${sku}\"}}",
                 filterFunction = "all",
                 delay = "${delay}",
+                retrySchedule = "${delay}, 1h",
                 concurrency = "${threads}",
                 latestOnly = true,
                 fromBeginning = true)
@@ -193,6 +194,7 @@ class AnnotatedProjectionTest {
                                     .equalTo("a"));
                     assertThat(child.filterFunction()).isEqualTo("all");
                     assertThat(child.delay()).isEqualTo(Duration.ofMinutes(2));
+                    assertThat(child.retryIntervals()).containsExactly(Duration.ofMinutes(2), Duration.ofHours(1));
                     assertThat(child.concurrency()).isEqualTo(4);
                     assertThat(child.isLatestOnly()).isTrue();
                     assertThat(child.isFromBeginning()).isTrue();

@@ -79,6 +79,7 @@ class HandlerMistakesTest {
                 arguments(WrongHandle.class, "TransactionalProjection<java.sql.Connection>"),
                 arguments(Gated.class, "remove selfGated"),
                 arguments(Parallel.class, "more partitions"),
+                arguments(RetriesWithoutStream.class, "retrySchedule belongs to the queue's declaration"),
                 arguments(BadDelay.class, "correct the attribute delay"),
                 arguments(Unresolved.class, "placeholder 'threads'"),
                 arguments(TypedFilter.class, "methods select the event types"),
@@ -353,6 +354,12 @@ class HandlerMistakesTest {
         @Override
         @Transactional
         public void run() {}
+    }
+
+    @FanoutConsumer(queue = "mail", retrySchedule = "5m")
+    static class RetriesWithoutStream {
+        @OnEvent("a")
+        void on() {}
     }
 
     @FanoutConsumer(queue = "mail")

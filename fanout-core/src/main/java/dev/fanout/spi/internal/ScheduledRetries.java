@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.EntityRef;
+import dev.fanout.spi.Layout.Attachment;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Requeues what is due under a retry schedule. A store's {@link dev.fanout.spi.Parked} implements it.
+ *
+ * <p>A row that was retried n times is due once its last failure is as old as interval n, or the last interval, by the
+ * database's clock. Each method counts the retry atomically, so nodes may call it concurrently.
+ */
+public interface ScheduledRetries {
+
+    /** An entity that a queue instance's filter function has parked. */
+    record InstanceEntity(String instance, EntityRef entity) {}
+
+    /** Requests a requeue of due, retryable entities that have no pending request, and returns their number. */
+    int retryParked(Attachment attachment, List<Duration> schedule, int limit);
+
+    /** Requeues the due dead items that died of counted failures or expired leases, and returns their number. */
+    int retryDead(String queue, List<Duration> schedule, int limit);
+
+    /** Returns due entities for the caller to unpark. If it does not, they are due again after the next interval. */
+    List<InstanceEntity> takeDueInstanceEntities(String queue, List<Duration> schedule, int limit);
+}
