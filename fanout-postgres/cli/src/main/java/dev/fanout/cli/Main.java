@@ -43,6 +43,9 @@ public final class Main {
         // The driver logs through java.util.logging, and its warnings can quote connection settings.
         LogManager.getLogManager().reset();
         System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", verbose ? "info" : "off");
+        // A migration names the sessions that it waits for.
+        System.setProperty(
+                "org.slf4j.simpleLogger.log.dev.fanout.postgres.internal.schema.Migrations", verbose ? "info" : "warn");
         // The console logs every write request.
         System.setProperty("org.slf4j.simpleLogger.log.dev.fanout.console", "info");
         System.setProperty("org.slf4j.simpleLogger.showDateTime", "true");

@@ -6,6 +6,7 @@ import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.schema.KnownMigrations;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
 import java.sql.Array;
@@ -57,6 +58,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
                 statement.setString(1, name);
                 statement.setLong(2, leaseLength.toMillis());
                 statement.setArray(3, names);
+                statement.setInt(4, KnownMigrations.latest());
                 return firstLong(statement).orElseThrow();
             }
         });

@@ -20,7 +20,7 @@ final class SchemaStateChecks {
         this.schema = schema;
     }
 
-    private record Applied(String script, int checksum, boolean success) {}
+    private record Applied(String script, int checksum, boolean success, boolean required) {}
 
     private record Lagging(String name, boolean certain, String remedy) {}
 
@@ -32,7 +32,11 @@ final class SchemaStateChecks {
         List<Integer> known = KnownMigrations.checksums();
         List<Applied> applied = database.query(
                 "schema/read-history",
-                row -> new Applied(row.getString("script"), row.getInt("checksum"), row.getBoolean("success")));
+                row -> new Applied(
+                        row.getString("script"),
+                        row.getInt("checksum"),
+                        row.getBoolean("success"),
+                        row.getBoolean("required")));
         for (int i = 0; i < Math.min(applied.size(), known.size()); i++) {
             Applied migration = applied.get(i);
             String subject = "Migration " + migration.script() + " of schema " + schema.value();
@@ -55,10 +59,10 @@ final class SchemaStateChecks {
         }
         String versions = "Schema " + schema.value() + " is at version " + applied.size()
                 + ", and this release uses version " + known.size() + ".";
-        if (applied.size() > known.size()) {
+        if (applied.stream().skip(known.size()).anyMatch(Applied::required)) {
             report.add(
                     Severity.ERROR,
-                    versions,
+                    versions + " The schema no longer allows this release.",
                     "Upgrade fanout in this process to the release that migrated the schema.");
         } else if (applied.size() < known.size()) {
             report.add(

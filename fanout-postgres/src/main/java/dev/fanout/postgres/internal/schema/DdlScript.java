@@ -3,11 +3,18 @@ package dev.fanout.postgres.internal.schema;
 
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.Statements;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 
 /** Generates the install and upgrade scripts that a DBA runs instead of letting the library migrate. */
 public final class DdlScript {
+
+    /** How long an upgrade tries to get its locks. */
+    static final Duration LOCK_PATIENCE = Duration.ofMinutes(10);
+
+    /** How long one transaction of the library tries. A longer one would hold back vacuum. */
+    private static final Duration ROUND = Duration.ofSeconds(15);
 
     /** At most 54 characters, because PostgreSQL truncates names to 63 and the longest suffix has 9. */
     private static final Pattern ROLE_PREFIX = Pattern.compile("(?!pg(_|$))[a-z_][a-z0-9_]{0,53}");
@@ -60,7 +67,27 @@ public final class DdlScript {
                     + "; for a new schema use PostgresStore.script()");
         }
         return statements.text("script/upgrade-head.sql").replace("${from}", from)
-                + migrations(versions.indexOf(from) + 1, all.size());
+                + online(versions.indexOf(from) + 1, LOCK_PATIENCE, "warning");
+    }
+
+    /**
+     * Returns the migrations from an index on, for a schema that may be in use. The SQL fails with lock_not_available as
+     * soon as it finds a long transaction in its way, so that the caller can log that and try again.
+     */
+    String upgradeRound(int from) {
+        return online(from, ROUND, "exception");
+    }
+
+    private String online(int from, Duration patience, String blockerLevel) {
+        MigrationLocks locks = MigrationLocks.of(all.subList(from, all.size()));
+        return statements
+                .text("script/migrate-online.sql")
+                .replace("${from}", Integer.toString(from))
+                .replace("${altered}", locks.altered())
+                .replace("${extended}", locks.extended())
+                .replace("${patience}", Long.toString(patience.toSeconds()))
+                .replace("${level}", blockerLevel)
+                .replace("${migrations}", migrations(from, all.size()));
     }
 
     /** Returns the migrations from one index up to, but excluding, another, each followed by its history row. */
@@ -89,7 +116,7 @@ public final class DdlScript {
         return statements
                 .text("script/history-row.sql")
                 .replace("${rank}", Integer.toString(rank))
-                .replace("${version}", migration.version())
+                .replace("${version}", rank <= Migrations.ALWAYS_REQUIRED ? "'" + migration.version() + "'" : "null")
                 .replace("${description}", migration.description())
                 .replace("${script}", migration.script())
                 .replace("${checksum}", Integer.toString(migration.checksum()));

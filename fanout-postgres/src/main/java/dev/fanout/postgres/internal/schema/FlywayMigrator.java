@@ -55,7 +55,7 @@ final class FlywayMigrator {
                 && plugins.stream().anyMatch(type -> type.getName().startsWith(Flyway.class.getPackageName()));
     }
 
-    /** Applies the pending migrations. */
+    /** Applies the pending migrations up to {@link Migrations#ALWAYS_REQUIRED}. */
     void migrate() {
         String schema = storeContext.schema().value();
         try {
@@ -69,6 +69,8 @@ final class FlywayMigrator {
                     .javaMigrationClassProvider(List::of)
                     .skipDefaultCallbacks(true)
                     .placeholders(Map.of("schema", storeContext.schema().quoted()))
+                    // The caller has compared the history. Flyway would reject the rows of later migrations.
+                    .validateOnMigrate(false)
                     .cleanDisabled(true)
                     .loggers("slf4j")
                     .load()
@@ -106,6 +108,7 @@ final class FlywayMigrator {
     private static final class MigrationFiles implements ResourceProvider {
 
         private final List<LoadableResource> files = Migration.all().stream()
+                .limit(Migrations.ALWAYS_REQUIRED)
                 .<LoadableResource>map(MigrationFile::new)
                 .toList();
 

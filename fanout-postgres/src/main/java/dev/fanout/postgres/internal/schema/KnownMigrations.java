@@ -6,7 +6,14 @@ import java.util.List;
 /** Describes this release's migrations to code outside the package. */
 public final class KnownMigrations {
 
+    private static final int LATEST = Migration.all().size();
+
     private KnownMigrations() {}
+
+    /** Returns the version of the last migration. */
+    public static int latest() {
+        return LATEST;
+    }
 
     /** Returns the checksum of each migration. Version 1 is at index 0. */
     public static List<Integer> checksums() {

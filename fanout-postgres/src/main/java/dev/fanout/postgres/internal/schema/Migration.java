@@ -48,6 +48,7 @@ record Migration(String version, String script, int checksum) {
         "V17__incomplete_stores.sql",
         "V18__erasure_recipients.sql",
         "V19__scheduled_retries.sql",
+        "V20__required_version.sql",
     };
 
     static List<Migration> all() {

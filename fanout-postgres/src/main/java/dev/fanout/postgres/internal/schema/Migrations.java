@@ -27,14 +27,22 @@ import org.slf4j.LoggerFactory;
  * <p>One query compares the history first, so a start with nothing to do needs no extra privileges or connections and loads
  * no Flyway class. This class must therefore name no Flyway type; {@link FlywayMigrator} holds them all.
  *
- * <p>V1 is always applied directly, because its text is adjusted (see {@link Migration#sql}) while its recorded checksum is
- * not. Flyway applies the later migrations. Where Flyway is absent or cannot load its PostgreSQL support, they are applied
- * directly too, in one transaction and with the history rows that Flyway would write. Processes that start together wait
- * for each other on transaction-level advisory locks.
+ * <p>In a new schema, V1 is applied directly, because its text is adjusted (see {@link Migration#sql}) while its recorded
+ * checksum is not. Flyway, if it is usable, continues up to {@link #ALWAYS_REQUIRED}. All other migrations, and every upgrade
+ * of a schema in use, run in one transaction with the SQL of the upgrade script, which keeps lock waits short. Processes
+ * that start together wait for each other on transaction-level advisory locks.
+ *
+ * <p>A release starts if it knows every migration whose history row has a version. Later rows are written without one, and
+ * the SQL function {@code require_version} fills it in.
  */
 final class Migrations {
 
     static final String HISTORY = "flyway_schema_history";
+
+    /** The last migration that is recorded with its version. The release that ends there refuses any further version. */
+    static final int ALWAYS_REQUIRED = 15;
+
+    private static final String LOCK_NOT_AVAILABLE = "55P03";
 
     private static final Logger LOG = LoggerFactory.getLogger(Migrations.class);
 
@@ -50,18 +58,25 @@ final class Migrations {
         this.mode = mode;
     }
 
-    private record AppliedMigration(String version, String script, int checksum, boolean success) {}
+    private record AppliedMigration(String version, String script, int checksum, boolean success, boolean required) {}
 
     /**
      * Migrates the schema to this release if necessary.
      *
-     * @throws StartRefusedException if the schema is newer, its history differs, or it is older and may not be migrated
+     * @throws StartRefusedException if the schema requires a newer release, its history differs, or it is older and may not be migrated
      */
     void migrateOrValidate(ServerInfo serverInfo) {
         List<Migration> wanted = Migration.all();
         List<AppliedMigration> applied = serverInfo.hasHistory() ? readHistory(serverInfo) : List.of();
         compare(wanted, applied);
-        if (applied.size() == wanted.size()) {
+        if (applied.size() > wanted.size()) {
+            LOG.info(
+                    "Schema {} is at version {}, and allows this release, which knows version {}",
+                    schema(),
+                    applied.size(),
+                    wanted.size());
+        }
+        if (applied.size() >= wanted.size()) {
             return;
         }
         if (applied.isEmpty()) {
@@ -73,7 +88,7 @@ final class Migrations {
                     + scriptFor(applied) + ", or use MigrationMode.MIGRATE");
         }
         try {
-            migrate(serverInfo, wanted, applied.isEmpty());
+            migrate(serverInfo, wanted, applied.size());
         } catch (StartRefusedException e) {
             throw e;
         } catch (FanoutException e) {
@@ -112,13 +127,15 @@ final class Migrations {
             throw new StartRefusedException("schema " + schema() + " holds another application's Flyway history, which"
                     + " begins with " + applied.get(0).script() + OWN_SCHEMA);
         }
-        if (applied.size() > wanted.size()) {
-            AppliedMigration newest = applied.get(applied.size() - 1);
-            throw new StartRefusedException("schema " + schema() + " is at version " + newest.version()
-                    + ", newer than this release, which knows version "
-                    + wanted.get(wanted.size() - 1).version() + ": upgrade fanout-postgres in this process");
+        for (int i = applied.size() - 1; i >= wanted.size(); i--) {
+            if (applied.get(i).required()) {
+                throw new StartRefusedException("schema " + schema() + " requires version "
+                        + applied.get(i).version()
+                        + ", newer than this release, which knows version "
+                        + wanted.get(wanted.size() - 1).version() + ": upgrade fanout-postgres in this process");
+            }
         }
-        for (int i = 0; i < applied.size(); i++) {
+        for (int i = 0; i < Math.min(applied.size(), wanted.size()); i++) {
             compare(wanted.get(i), applied.get(i));
         }
     }
@@ -153,18 +170,59 @@ final class Migrations {
                         connection.prepareStatement(storeContext.statements().get("schema/read-history"));
                 ResultSet row = read.executeQuery()) {
             while (row.next()) {
-                applied.add(new AppliedMigration(row.getString(1), row.getString(2), row.getInt(3), row.getBoolean(4)));
+                applied.add(new AppliedMigration(
+                        row.getString(1), row.getString(2), row.getInt(3), row.getBoolean(4), row.getBoolean(5)));
             }
         }
         return applied;
     }
 
-    private void migrate(ServerInfo serverInfo, List<Migration> wanted, boolean fresh) {
-        if (fresh) {
+    private void migrate(ServerInfo serverInfo, List<Migration> wanted, int applied) {
+        if (applied == 0) {
             applyDirectly(serverInfo, wanted, 1);
         }
-        if (isBehindPooler() || !migrateWithFlyway()) {
-            applyDirectly(serverInfo, wanted, wanted.size());
+        if (applied < ALWAYS_REQUIRED && !isInUse() && !isBehindPooler()) {
+            migrateWithFlyway();
+        }
+        applyWhenUnblocked(serverInfo, wanted);
+    }
+
+    private boolean isInUse() {
+        return !storeContext
+                .connectionRunner()
+                .autocommit(
+                        "migrating schema " + schema(),
+                        connection -> new SchemaChecks(storeContext).column(connection, "schema/has-streams"))
+                .isEmpty();
+    }
+
+    /** Repeats the upgrade while other sessions hold its locks. The SQL pauses between attempts. */
+    private void applyWhenUnblocked(ServerInfo serverInfo, List<Migration> wanted) {
+        long start = System.nanoTime();
+        String logged = "";
+        while (true) {
+            try {
+                applyDirectly(serverInfo, wanted, wanted.size());
+                return;
+            } catch (FanoutException e) {
+                if (!(e.getCause() instanceof SQLException sql) || !LOCK_NOT_AVAILABLE.equals(sql.getSQLState())) {
+                    throw e;
+                }
+                String blockers =
+                        SqlFailures.reason(sql).lines().findFirst().orElse("").replaceFirst("^ERROR: ", "");
+                if (Thread.currentThread().isInterrupted()
+                        || System.nanoTime() - start > DdlScript.LOCK_PATIENCE.toNanos()) {
+                    throw new StartRefusedException(
+                            "stopped waiting, and changed nothing: " + blockers
+                                    + ". Start again when those transactions"
+                                    + " have ended, or end them with pg_terminate_backend(pid)",
+                            e);
+                }
+                if (!blockers.equals(logged)) {
+                    LOG.warn("{}. Appends continue, and the upgrade tries again", blockers);
+                    logged = blockers;
+                }
+            }
         }
     }
 
@@ -177,19 +235,18 @@ final class Migrations {
         }
     }
 
-    /** Returns false if Flyway is unusable in this application. */
-    private boolean migrateWithFlyway() {
+    /** Does nothing if Flyway is unusable in this application. */
+    private void migrateWithFlyway() {
         try {
             if (FlywayMigrator.hasPlugins()) {
                 new FlywayMigrator(storeContext).migrate();
-                return true;
+                return;
             }
             LOG.info("Flyway's PostgreSQL support is not registered; migrating schema {} without Flyway", schema());
         } catch (LinkageError | ServiceConfigurationError e) {
             LOG.info("Migrating schema {} without Flyway", schema());
             LOG.debug("Flyway cannot be loaded: {}", e.toString());
         }
-        return false;
     }
 
     /** Applies those of the first {@code count} migrations that are still missing once the lock is held. */
@@ -210,7 +267,9 @@ final class Migrations {
                 }
                 List<AppliedMigration> applied = readHistory(connection);
                 compare(wanted, applied);
-                return applied.size() < count && statement.execute(script.migrations(applied.size(), count));
+                return applied.size() < count
+                        && statement.execute(
+                                applied.isEmpty() ? script.migrations(0, count) : script.upgradeRound(applied.size()));
             }
         });
     }

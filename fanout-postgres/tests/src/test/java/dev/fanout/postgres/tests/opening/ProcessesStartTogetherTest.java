@@ -43,7 +43,7 @@ class ProcessesStartTogetherTest {
             await().atMost(LIMIT)
                     .ignoreExceptions()
                     .until(() -> database.number("select count(*) from fanout.node") >= PROCESSES);
-            assertThat(database.number("select count(*) - count(distinct version) from fanout.flyway_schema_history"))
+            assertThat(database.number("select count(*) - count(distinct script) from fanout.flyway_schema_history"))
                     .as("migrations run once")
                     .isZero();
 

@@ -55,6 +55,9 @@ class ScriptTest {
                 .createSchemas(false)
                 .locations("classpath:dev/fanout/postgres/migration")
                 .placeholders(java.util.Map.of("schema", "\"" + SCHEMA + "\""))
+                // Later migrations are recorded without a version.
+                .target("15")
+                .ignoreMigrationPatterns("*:missing", "*:ignored")
                 .load();
 
         assertThat(flyway.validateWithResult().validationSuccessful).isTrue();

@@ -32,7 +32,7 @@ class StartTogetherTest {
         List<Layout> layouts = startTogether(database, "fanout");
 
         assertThat(layouts).hasSize(STORES).containsOnly(layouts.get(0));
-        assertThat(database.number("select count(*) - count(distinct version) from fanout.flyway_schema_history"))
+        assertThat(database.number("select count(*) - count(distinct script) from fanout.flyway_schema_history"))
                 .as("migrations run once")
                 .isZero();
         assertThat(database.number("select count(*) from fanout.cursor"))

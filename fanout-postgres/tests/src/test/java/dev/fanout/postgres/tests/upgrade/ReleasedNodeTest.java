@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.upgrade;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Fanout;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.postgres.internal.schema.KnownMigrations;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.PostgresServer;
+import dev.fanout.testkit.TestDatabase;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.Scanner;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs a node on the previous release's jars of fanout-core and fanout-postgres, which a system property names as a class path. */
+@FanoutTest
+@Tag("long")
+@EnabledIfSystemProperty(named = ReleasedNodeTest.JARS, matches = ".+")
+class ReleasedNodeTest {
+
+    static final String JARS = "fanout.released.jars";
+
+    private static final String VERSION = "select version from fanout.entity where id = 'live'";
+    private static final String DELIVERED =
+            "select count(*) from delivery where child = 'contacts' and customer = 'live'";
+
+    @TempDir
+    private Path folder;
+
+    /** Appends and delivers until its standard input ends. Fails if an append fails or takes two seconds. */
+    static final class Node {
+
+        private Node() {}
+
+        public static void main(String[] arguments) throws Exception {
+            CompletableFuture<?> stop = CompletableFuture.supplyAsync(() -> new Scanner(System.in, UTF_8).hasNext());
+            try (HikariDataSource pool = new HikariDataSource()) {
+                pool.setJdbcUrl(arguments[0]);
+                pool.setUsername(arguments[1]);
+                pool.setPassword(arguments[2]);
+                try (Fanout<Connection> fanout = CustomerApplication.secondVersion(pool)) {
+                    fanout.start();
+                    CustomerApplication.change(fanout, "live", "fullName");
+                    System.out.println("appending");
+                    long longest = 0;
+                    while (!stop.isDone()) {
+                        long start = System.nanoTime();
+                        CustomerApplication.change(fanout, "live", "fullName");
+                        longest = Math.max(longest, (System.nanoTime() - start) / 1_000_000);
+                    }
+                    if (longest >= 2000) {
+                        throw new AssertionError("an append took " + longest + " ms");
+                    }
+                    System.out.println("longest append: " + longest + " ms");
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void it_runs_across_the_upgrade_and_restarts_until_a_later_version_is_required(boolean psql, PostgresServer server)
+            throws Exception {
+        try (TestDatabase database = server.createDatabase()) {
+            Dump.load(database, "customers", Duration.ofHours(1));
+            String require = "select fanout.require_version(" + KnownMigrations.latest() + ", 'a test')::text";
+            try (Subprocess node = start(database)) {
+                awaitDeliveries(node, database);
+                if (psql) {
+                    try (Subprocess script =
+                            Subprocess.psql(folder, database, PostgresStore.upgradeScript("fanout", 15))) {
+                        script.awaitSuccess();
+                    }
+                } else {
+                    CustomerApplication.secondVersion(database.pool(4)).close();
+                }
+                awaitDeliveries(node, database);
+                assertThat(database.text(require)).isEqualTo("false");
+                node.awaitSuccess();
+                assertThat(node.output()).doesNotContain("deadlock", "ERROR");
+                System.out.println(node.output());
+            }
+            try (Subprocess restarted = start(database)) {
+                awaitDeliveries(restarted, database);
+                restarted.awaitSuccess();
+            }
+            assertThat(database.number(DELIVERED))
+                    .isEqualTo(database.number(DELIVERED.replace("count(*)", "max(version)")))
+                    .isEqualTo(database.number(DELIVERED.replace("*", "distinct version")));
+
+            assertThat(database.text(require)).isEqualTo("true");
+            try (Subprocess refused = start(database)) {
+                refused.awaitOutput("newer than this release, which knows version 15");
+            }
+        }
+    }
+
+    private Subprocess start(TestDatabase database) throws IOException {
+        Stream<String> tests = Stream.of(new File(Node.class
+                        .getProtectionDomain()
+                        .getCodeSource()
+                        .getLocation()
+                        .getPath())
+                .getPath());
+        Stream<String> libraries =
+                Subprocess.classPath().filter(entry -> entry.matches(".*[/\\\\](?!fanout-)[^/\\\\]*\\.jar"));
+        return Subprocess.java(
+                folder,
+                database,
+                Stream.of(Subprocess.entries(System.getProperty(JARS)), tests, libraries)
+                        .flatMap(entries -> entries),
+                Node.class);
+    }
+
+    private static void awaitDeliveries(Subprocess node, TestDatabase database) throws IOException {
+        node.awaitOutput("appending");
+        long appended = database.number(VERSION);
+        await().atMost(Duration.ofSeconds(60)).until(() -> database.number(DELIVERED) > appended + 10);
+    }
+}
