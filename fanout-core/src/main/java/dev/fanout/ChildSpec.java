@@ -173,8 +173,8 @@ public final class ChildSpec<T> {
      * is usually less than a second late. The stream keeps its records for at least an hour more than the longest delay
      * of its children.
      *
-     * <p>The delay is stored when the child is attached. A process that declares a different delay fails to start, and
-     * the error shows both values. Use {@link Children#delay(String, Duration)} to change it for all processes.
+     * <p>A deploy can change the delay. The longest that a live node declares applies to all nodes and to all waiting
+     * records. {@link Children#delay(String, Duration)} changes it without a deploy.
      *
      * @param after the delay, up to {@link #LONGEST_DELAY}
      * @return the declaration

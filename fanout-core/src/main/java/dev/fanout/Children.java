@@ -99,7 +99,7 @@ public interface Children<T> {
     /**
      * Attaches a child that need not have been declared when the engine was built. Only this process and others that
      * declare the child can run it. If the child is already attached, the declaration must match the stored stream,
-     * target, delay and filter; a projection may change its kind. {@link ChildSpec#renamedFrom(String)} applies as it
+     * target and filter; the delay and the kind of a projection may change. {@link ChildSpec#renamedFrom(String)} applies as it
      * does at startup.
      *
      * @param child the child's declaration
@@ -161,8 +161,8 @@ public interface Children<T> {
 
     /**
      * Changes a child's delay for all processes, within a second. A longer delay applies to records that are not yet
-     * delivered, and a shorter one releases due records at once. Update the child's declaration too: a process that
-     * declares a different delay fails at its next start.
+     * delivered, and a shorter one releases due records at once. It overrides the declared delay, also across
+     * restarts, until a deploy changes the declaration.
      *
      * @param child the child's name
      * @param delay the delivery delay, up to {@link ChildSpec#LONGEST_DELAY}

@@ -68,7 +68,7 @@ public interface Attachments {
      *
      * @param child the child; its delay is stored with it
      * @return false if the child is already attached
-     * @throws dev.fanout.StartRefusedException if the child is attached with a different stream, target, delay or
+     * @throws dev.fanout.StartRefusedException if the child is attached with a different stream, target or
      *     filter, if its name is another child's former name, or if the stream is not stored, has too many children or has too short a retention
      */
     boolean attach(Declaration.Child child);

@@ -54,7 +54,7 @@ public final class DeclarationChanges {
     }
 
     /**
-     * Checks a child's stream, kind, target and delay.
+     * Checks a child's stream, kind and target. The engine applies a changed delay.
      *
      * @param declared the declared child
      * @param stored its attachment, which may still have the child's former name
@@ -74,7 +74,6 @@ public final class DeclarationChanges {
                     + " or does not declare the child, then start this process and call children().attach(\""
                     + declared.name() + "\")");
         }
-        Limits.checkSameDelay(stored.child(), declared.delay(), stored.delay());
     }
 
     private static String settings(String stream, String kind, @Nullable String target) {

@@ -73,6 +73,10 @@ public final class DefaultChildren<T> implements Children<T> {
         engine.engineConfig().childFilter(child);
         boolean attached = attachments()
                 .attach(DeclarationMapper.declared(child, engine.store().platform()));
+        if (!attached) {
+            engine.delayRollout()
+                    .declare(child, engine.store().leases().survey().layout());
+        }
         engine.childRegistry().put(child);
         engine.changed();
         return attached;

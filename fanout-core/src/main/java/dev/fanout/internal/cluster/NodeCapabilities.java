@@ -43,6 +43,7 @@ public final class NodeCapabilities {
     private final Set<String> withUnknownEvents = ConcurrentHashMap.newKeySet();
     private volatile Set<String> withUnknownFilters = Set.of();
     private volatile Set<String> replaced = Set.of();
+    private volatile Set<String> proposedDelays = Set.of();
     private volatile Set<String> superseded = Set.of();
     private volatile Set<String> declaredInstances = Set.of();
 
@@ -70,6 +71,7 @@ public final class NodeCapabilities {
                 .forEach(child -> names.add(childFilterPrefix(child.name())
                         + DeclaredFilter.of(child).fingerprint() + ")"));
         names.addAll(declaredInstances);
+        names.addAll(proposedDelays);
         childRegistry.all().stream()
                 .filter(child -> ProjectionCapabilities.generations(child) != null && names.contains(child.name()))
                 .forEach(child -> names.add(generationCapability(child.name(), 1)));
@@ -89,6 +91,11 @@ public final class NodeCapabilities {
         return filter.text().isEmpty()
                 ? node.children().stream().noneMatch(capability -> capability.startsWith(prefix))
                 : node.children().contains(prefix + filter.fingerprint() + ")");
+    }
+
+    /** Sets the capabilities, starting with {@code ~}, that name declared delays which wait to be stored. */
+    void proposedDelays(Set<String> capabilities) {
+        proposedDelays = Set.copyOf(capabilities);
     }
 
     /** Sets the children that this node leaves to nodes with another filter. */

@@ -9,6 +9,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.AppendRoutingTable;
+import dev.fanout.internal.cluster.DelayRollout;
 import dev.fanout.internal.cluster.FilterRollout;
 import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.consumer.ConsumerManager;
@@ -63,6 +64,7 @@ public final class Engine<T> {
     private final ChildRegistry<T> childRegistry;
     private final NodeCapabilities nodeCapabilities;
     private final FilterRollout filterRollout;
+    private final DelayRollout delayRollout;
     private final DeclaredInstances declaredInstances;
     private final Declaration declaration;
     private final Platform platform;
@@ -112,6 +114,7 @@ public final class Engine<T> {
         this.databaseOutageTracker = new DatabaseOutageTracker(platform, backoff, listener);
         this.opening = new WorkerRunner(platform, new OpenWorker(), databaseOutageTracker);
         this.filterRollout = new FilterRollout(store, childRegistry, nodeCapabilities, engineConfig.settings());
+        this.delayRollout = new DelayRollout(store, childRegistry, nodeCapabilities, engineConfig.settings());
         this.declaredInstances = new DeclaredInstances(
                 store,
                 engineConfig.settings(),
@@ -173,7 +176,9 @@ public final class Engine<T> {
     }
 
     private void open() {
-        layoutCache.opened(store.open(declaration));
+        Layout layout = store.open(declaration);
+        engineConfig.children().forEach(child -> delayRollout.declare(child, layout));
+        layoutCache.opened(layout);
         consumerManager.opened();
     }
 
@@ -258,6 +263,7 @@ public final class Engine<T> {
                     childRegistry,
                     nodeCapabilities,
                     filterRollout,
+                    delayRollout,
                     declaredInstances,
                     layout,
                     databaseOutageTracker,
@@ -505,6 +511,10 @@ public final class Engine<T> {
 
     public DeclaredInstances declaredInstances() {
         return declaredInstances;
+    }
+
+    public DelayRollout delayRollout() {
+        return delayRollout;
     }
 
     public NodeCapabilities nodeCapabilities() {

@@ -5,6 +5,7 @@ import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.Settings;
 import dev.fanout.internal.await.WaiterRegistry;
+import dev.fanout.internal.cluster.DelayRollout;
 import dev.fanout.internal.cluster.FilterRollout;
 import dev.fanout.internal.cluster.LeasableResources;
 import dev.fanout.internal.cluster.Membership;
@@ -50,6 +51,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final ChildRegistry<T> childRegistry;
     private final NodeCapabilities nodeCapabilities;
     private final FilterRollout filterRollout;
+    private final DelayRollout delayRollout;
     private final Membership membership;
     private final Reconciler reconciler;
     private final WorkerRunner heartbeat;
@@ -73,6 +75,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             ChildRegistry<T> childRegistry,
             NodeCapabilities nodeCapabilities,
             FilterRollout filterRollout,
+            DelayRollout delayRollout,
             DeclaredInstances declaredInstances,
             Layout layout,
             DatabaseOutageTracker databaseOutageTracker,
@@ -86,6 +89,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.childRegistry = childRegistry;
         this.nodeCapabilities = nodeCapabilities;
         this.filterRollout = filterRollout;
+        this.delayRollout = delayRollout;
         this.leasableResources = new LeasableResources<>(layout, childRegistry.all(), 0);
         this.membership =
                 new Membership(store.leases(), settings, platform, engineConfig.nodeName(), nodeCapabilities::names);
@@ -353,6 +357,9 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             refreshCapabilities();
         }
         filterRollout.onSurvey(survey.layout(), alive, membership.isWithdrawn());
+        if (delayRollout.onSurvey(survey.layout(), alive, membership.isWithdrawn())) {
+            changed();
+        }
         cursors.onSurvey(survey);
         housekeeping.scheduleRetries();
         housekeeping.executeRebuildRequests(survey.requestedRebuilds());

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
+import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
 
 /** The commands that change a child's state. Repeating one succeeds and changes nothing. */
 final class ChildCommands {
@@ -50,6 +55,61 @@ final class ChildCommands {
                             Json.object("child", child, "state", "attached", "changed", changed),
                             child + (changed ? " is resumed." : " is not paused."));
             return Exit.OK;
+        }
+    }
+
+    @Command(name = "delay", description = "Set a child's delay, until a deploy changes the declared one.")
+    static final class Delay implements Action {
+
+        @Parameters(index = "0", paramLabel = "CHILD", description = "The child.")
+        String child = "";
+
+        @Parameters(
+                index = "1",
+                paramLabel = "DURATION",
+                converter = DelayConverter.class,
+                description = "Such as 0, 30s, 2h or 3d.")
+        Duration delay = Duration.ZERO;
+
+        @Mixin
+        Confirmation confirmation = new Confirmation();
+
+        @Override
+        public Exit run(Session session) {
+            session.requireAttached(child);
+            String text = Durations.format(delay);
+            if (session.fanout().children().list().stream()
+                    .anyMatch(stored ->
+                            stored.name().equals(child) && stored.delay().compareTo(delay) > 0)) {
+                confirmation.require(
+                        session,
+                        "shorten the delay of " + child + " to " + text + ", and deliver all older events at once");
+            }
+            boolean changed = session.fanout().children().delay(child, delay);
+            session.output()
+                    .result(
+                            Json.object("child", child, "delayMillis", delay.toMillis(), "changed", changed),
+                            child + (changed ? " now has" : " already has") + " a delay of " + text + ".");
+            return Exit.OK;
+        }
+    }
+
+    /** Also accepts zero and days, which a timeout does not. */
+    static final class DelayConverter implements ITypeConverter<Duration> {
+
+        private static final Pattern DAYS = Pattern.compile("(\\d{1,5})d");
+
+        @Override
+        public Duration convert(String text) {
+            Matcher days = DAYS.matcher(text);
+            if (days.matches()) {
+                return Duration.ofDays(Long.parseLong(days.group(1)));
+            }
+            try {
+                return text.matches("0(ms|s|m|h)?") ? Duration.ZERO : Durations.parse(text);
+            } catch (TypeConversionException invalid) {
+                throw new TypeConversionException("expected a duration such as 0, 30s, 2h or 3d");
+            }
         }
     }
 

@@ -19,6 +19,7 @@ import picocli.CommandLine.Option;
             ParkedCommands.class,
             ChildCommands.Pause.class,
             ChildCommands.Resume.class,
+            ChildCommands.Delay.class,
             ChildCommands.Detach.class,
             RebuildCommand.class,
             QueueCommands.class,

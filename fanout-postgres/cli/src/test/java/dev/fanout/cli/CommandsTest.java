@@ -513,4 +513,12 @@ class CommandsTest {
         run("validate --schema other").exits(0);
         assertThat(run("doctor").exits(0).out()).startsWith("OK");
     }
+
+    @Test
+    void delay_changes_a_childs_delay_and_asks_before_it_shortens_it() {
+        assertThat(run("delay search 2d").exits(0).out()).contains("now has a delay of 2d");
+        assertThat(run("delay search 0").exit()).isNotZero();
+        assertThat(app.fanout.children().list()).anyMatch(child -> child.delay().equals(Duration.ofDays(2)));
+        assertThat(run("delay search 0 --yes").exits(0).out()).contains("0s");
+    }
 }

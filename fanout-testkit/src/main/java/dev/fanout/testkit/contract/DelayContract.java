@@ -159,8 +159,7 @@ abstract class DelayContract<T> extends StoreFixture<T> {
     }
 
     @Test
-    void a_child_is_not_attached_with_another_delay_filter_or_kind_than_it_has() {
-        refused(new Declaration.Child("search", "assets", "SELF_GATED", null, DAY, null, true, "c1"), "PT24H", "PT0S");
+    void a_child_is_not_attached_with_another_filter_or_kind_than_it_has() {
         refused(
                 new Declaration.Child("search", "assets", "SELF_GATED", null, Duration.ZERO, "\"f\"", true, "c2"),
                 "\"f\"",

@@ -154,15 +154,13 @@ abstract class OpenContract<T> extends StoreFixture<T> {
     }
 
     @Test
-    void a_delay_is_stored_and_another_is_refused_with_both_values_and_the_remedy() throws Exception {
+    void opening_with_another_delay_keeps_the_stored_one() throws Exception {
         assertThat(child("search").delay()).isZero();
         Duration otherPartitioner = Duration.ofSeconds(90).plusNanos(1);
         Layout before = harness.connect().open(delaying(otherPartitioner));
         Store<T> other = harness.connect();
 
-        assertThatThrownBy(() -> other.open(delaying(Duration.ZERO)))
-                .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("later", "PT0S", "PT1M30.", "children().delay(..)");
+        assertThat(other.open(delaying(Duration.ZERO))).isEqualTo(before);
         assertThat(harness.connect().open(delaying(otherPartitioner))).isEqualTo(before);
     }
 

@@ -14,11 +14,15 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Stream;
 import dev.fanout.spi.Limits;
+import dev.fanout.spi.internal.DeclaredDelays;
+import dev.fanout.spi.internal.DeclaredDelays.StoredDelay;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -43,6 +47,7 @@ final class LayoutTable {
 
     final FilterHistoryTable filters;
 
+    private final Map<String, Duration> replacedDelays = new HashMap<>();
     private final UndoLog undoLog;
     private final Sequence streamNumbers;
     private final Sequence attachmentNumbers;
@@ -131,7 +136,7 @@ final class LayoutTable {
     /** Stores new streams and children and returns the new attachments. An exception rolls back all changes. */
     List<Attachment> open(Declaration declaration) {
         opened = true;
-        declaration.streams().forEach(spec -> open(spec, declaration.settings()));
+        declaration.streams().forEach(spec -> open(spec, declaration));
         layout().checkTree(declaration.children().stream()
                 .filter(child -> !isFormerName(child.name()))
                 .filter(child -> child(child.name())
@@ -146,14 +151,17 @@ final class LayoutTable {
         return added;
     }
 
-    private void open(StreamSpec spec, Settings settings) {
+    private void open(StreamSpec spec, Declaration declaration) {
+        Settings settings = declaration.settings();
         Stream known = streams.get(spec.name());
         Duration retention = spec.retention();
         Set<String> entityTypes = new TreeSet<>(spec.entityTypes());
         if (known != null) {
             check(known, spec);
             entityTypes.addAll(known.entityTypes());
-            retention = retention == null ? known.retention() : retention;
+            retention = retention == null || DeclaredDelays.keepsRetention(spec, declaration, layout())
+                    ? known.retention()
+                    : retention;
         } else if (retention == null) {
             retention = settings.streamRetention();
         }
@@ -213,6 +221,7 @@ final class LayoutTable {
                 before == null ? Set.of() : before.attachment().formerNames());
         undoLog.put(children, child.name(), new Stored(attachment, State.ATTACHED, false));
         filters.begin(child.name(), child.filter());
+        undoLog.remove(replacedDelays, child.name());
         return attachment;
     }
 
@@ -313,6 +322,8 @@ final class LayoutTable {
                             : AttachmentCopies.named(attachment, newName, formerNames));
         }
         filters.rename(child, newName);
+        undoLog.remove(replacedDelays, newName);
+        Optional.ofNullable(replacedDelays.get(child)).ifPresent(delay -> undoLog.put(replacedDelays, newName, delay));
     }
 
     /** Reserves a declared former name that was never stored. */
@@ -379,7 +390,25 @@ final class LayoutTable {
                 && change(child, stored -> with(stored, AttachmentCopies.paused(stored.attachment(), paused)));
     }
 
+    Optional<StoredDelay> storedDelay(String child) {
+        return layout().attachment(child).map(known -> new StoredDelay(known.delay(), replacedDelays.get(child)));
+    }
+
+    /** Sets an operator's delay, and records the declared one that it overrides. */
     boolean delay(String child, Duration delay) {
+        Duration declared = storedDelay(child)
+                .map(stored -> Objects.requireNonNullElse(stored.replaced(), stored.delay()))
+                .orElse(delay);
+        boolean changed = adoptDelay(child, delay);
+        if (!declared.equals(delay)) {
+            undoLog.put(replacedDelays, child, declared);
+        }
+        return changed;
+    }
+
+    /** Sets a delay, and ends any override. */
+    boolean adoptDelay(String child, Duration delay) {
+        undoLog.remove(replacedDelays, child);
         boolean changed = attached(child)
                 && change(child, stored -> with(stored, AttachmentCopies.delayed(stored.attachment(), delay)));
         if (changed) {

@@ -10,6 +10,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Upstream;
+import dev.fanout.spi.internal.DeclaredDelays;
 import dev.fanout.spi.internal.FilterHistories;
 import java.time.Duration;
 import java.util.Collection;
@@ -25,7 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Implements {@link Attachments} in memory. */
-final class MemoryAttachments implements Attachments, FilterHistories {
+final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHistories {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -204,6 +205,26 @@ final class MemoryAttachments implements Attachments, FilterHistories {
                 revokeLeases(database.layout.child(child).orElseThrow().attachment());
             }
             return changed;
+        });
+    }
+
+    @Override
+    public Optional<StoredDelay> storedDelay(String child) {
+        return nodeConnection.read(() -> database.layout.storedDelay(child));
+    }
+
+    @Override
+    public boolean adoptDelay(String child, Duration expected, Duration declared) {
+        return nodeConnection.write(() -> {
+            boolean unchanged = database.layout
+                    .storedDelay(child)
+                    .filter(stored -> stored.delay().equals(expected))
+                    .isPresent();
+            if (unchanged) {
+                database.layout.adoptDelay(child, declared);
+                revokeLeases(database.layout.child(child).orElseThrow().attachment());
+            }
+            return unchanged;
         });
     }
 

@@ -93,7 +93,7 @@ public @interface FanoutProjection {
     String filterFunction() default "";
 
     /**
-     * How long after its publication an event is delivered. The delay is stored when the child is first attached.
+     * How long after its publication an event is delivered. During a rollout, the longest delay applies.
      *
      * @return a duration such as {@code 30s} or {@code PT15M}
      * @see dev.fanout.ChildSpec#delay(java.time.Duration)

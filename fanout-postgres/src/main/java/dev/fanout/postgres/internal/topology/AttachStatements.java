@@ -172,11 +172,16 @@ public final class AttachStatements {
         }
     }
 
-    /** Sets the delay of an attached child, and returns whether it changed. */
-    boolean delay(Connection connection, String child, Duration delay) throws SQLException {
+    /** Sets the delay of an attached child, and returns whether it did. {@code expected} is null for an operator's change. */
+    boolean delay(Connection connection, String child, Duration delay, @Nullable Duration expected)
+            throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/set-delay"))) {
             long micros = EventRowMapper.micros(delay);
-            Parameters.of(statement).add(child).add(micros).add(child).add(micros);
+            Parameters.of(statement)
+                    .add(child)
+                    .add(child)
+                    .add(micros)
+                    .add(expected == null ? -1 : EventRowMapper.micros(expected));
             try (ResultSet row = statement.executeQuery()) {
                 if (!row.next()) {
                     return false;

@@ -12,6 +12,7 @@ import dev.fanout.spi.Declaration;
 import dev.fanout.spi.DeclarationChanges;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Limits;
+import dev.fanout.spi.internal.DeclaredDelays;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -344,6 +345,7 @@ public final class LayoutRegistry {
     private static List<StreamSpec> changed(StoredLayout before, Declaration declaration) {
         return declaration.streams().stream()
                 .filter(declared -> before.hasStream(declared) && !before.hasRetention(declared))
+                .filter(declared -> !DeclaredDelays.keepsRetention(declared, declaration, before.layout()))
                 .sorted(Comparator.comparing(StreamSpec::name))
                 .toList();
     }

@@ -12,17 +12,20 @@ import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Upstream;
+import dev.fanout.spi.internal.DeclaredDelays;
 import dev.fanout.spi.internal.FilterHistories;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -32,7 +35,7 @@ import java.util.Set;
  * the detached row with one that has a new attachment number. Old cursors, gates and parked events keep the old number
  * and are never read again. A worker that still uses it is fenced by the raised token and the ended epoch.
  */
-public final class PostgresAttachments implements Attachments, FilterHistories {
+public final class PostgresAttachments implements Attachments, DeclaredDelays, FilterHistories {
 
     private static final List<String> SWEEPS = List.of(
             "topology/sweep-cursors",
@@ -183,7 +186,29 @@ public final class PostgresAttachments implements Attachments, FilterHistories {
 
     @Override
     public boolean delay(String child, Duration delay) {
-        return changeAndNotify("delaying " + child, connection -> attachStatements.delay(connection, child, delay));
+        return changeAndNotify(
+                "delaying " + child, connection -> attachStatements.delay(connection, child, delay, null));
+    }
+
+    @Override
+    public boolean adoptDelay(String child, Duration expected, Duration declared) {
+        return changeAndNotify(
+                "delaying " + child, connection -> attachStatements.delay(connection, child, declared, expected));
+    }
+
+    @Override
+    public Optional<StoredDelay> storedDelay(String child) {
+        return connectionRunner.autocommit("reading a delay", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/read-delay"))) {
+                Parameters.of(statement).add(child);
+                return MultiResults.of(statement)
+                        .all(row -> new StoredDelay(
+                                Duration.of(row.getLong(1), ChronoUnit.MICROS),
+                                row.getObject(2) == null ? null : Duration.of(row.getLong(2), ChronoUnit.MICROS)))
+                        .stream()
+                        .findFirst();
+            }
+        });
     }
 
     @Override

@@ -21,7 +21,7 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import org.junit.jupiter.api.Test;
 
-/** A delay is stored, and changed by nobody who merely starts. */
+/** Changes a delay by a deploy or at run time. */
 class DelayChangeTest {
 
     private static final Duration DELAY = Duration.ofMinutes(2);
@@ -33,20 +33,11 @@ class DelayChangeTest {
     private final Deliveries reminders = new Deliveries();
 
     @Test
-    void a_process_that_declares_another_delay_is_refused_and_changes_nothing() {
+    void a_shorter_delay_waits_for_the_nodes_that_declare_the_longer_one() {
         Fanout<MemoryTransaction> fanout = started();
         append(fanout);
-        MemoryStore other = database.connect(time.another());
 
-        assertThatThrownBy(() -> declaring(other, Duration.ZERO).build())
-                .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("reminders", "PT0S", "PT2M", "children().delay(..)");
-        assertThatThrownBy(() -> fanout.children()
-                        .attach(ChildSpec.<MemoryTransaction>named("reminders")
-                                .of("assets")
-                                .projection(reminders)))
-                .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("PT0S", "PT2M");
+        declaring(database.connect(time.another()), Duration.ZERO).build().start();
 
         time.pass(DELAY.minusSeconds(5));
         assertThat(reminders.count()).isZero();
@@ -88,6 +79,20 @@ class DelayChangeTest {
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContaining("PT169H");
         assertThatThrownBy(() -> fanout.children().delay("nobody", DELAY)).isInstanceOf(UnknownChildException.class);
+    }
+
+    @Test
+    void attaching_at_run_time_changes_the_delay() {
+        Fanout<MemoryTransaction> fanout = started();
+        append(fanout);
+
+        fanout.children()
+                .attach(ChildSpec.<MemoryTransaction>named("reminders")
+                        .of("assets")
+                        .projection(reminders));
+
+        time.pass(Duration.ofSeconds(20));
+        assertThat(reminders.count()).isOne();
     }
 
     private Fanout<MemoryTransaction> started() {

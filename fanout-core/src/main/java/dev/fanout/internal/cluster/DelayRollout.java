@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cluster;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.FanoutException;
+import dev.fanout.Settings;
+import dev.fanout.StartRefusedException;
+import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.Limits;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.DeclaredDelays;
+import dev.fanout.spi.internal.DeclaredDelays.StoredDelay;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a child's stored delay at the longest that a live node declares, so that no rollout or rollback delivers early.
+ * Thread-safe.
+ *
+ * <p>A node stores a longer delay at once. It only advertises a shorter one, which is stored when all live nodes of the
+ * child advertise one. A delay that an operator has set overrides the declaration that it replaced, and no other.
+ */
+public final class DelayRollout {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(DelayRollout.class);
+
+    private final Store<?> store;
+    private final @Nullable DeclaredDelays delays;
+    private final ChildRegistry<?> children;
+    private final NodeCapabilities capabilities;
+    private final long grace;
+
+    /** The values of the last comparison, which saves a query per survey. */
+    private final Map<String, Compared> compared = new HashMap<>();
+
+    /** The declared delays that this node advertises. */
+    private final Map<String, Duration> proposed = new HashMap<>();
+
+    /** When another node last needed the stored delay. It gets a lease length to join, or to restart. */
+    private final Map<String, Long> neededAt = new HashMap<>();
+
+    private record Compared(Duration declared, Duration stored) {}
+
+    public DelayRollout(Store<?> store, ChildRegistry<?> children, NodeCapabilities capabilities, Settings settings) {
+        this.store = store;
+        this.delays = store.attachments() instanceof DeclaredDelays supported ? supported : null;
+        this.children = children;
+        this.capabilities = capabilities;
+        this.grace = settings.leaseLength().toNanos();
+    }
+
+    /**
+     * Stores a longer delay before the process appends or delivers. A role that may only append leaves that to the nodes.
+     *
+     * @throws StartRefusedException if the retention is too short, or the store cannot change a delay in a deploy
+     */
+    public synchronized void declare(ChildSpec<?> child, Layout layout) {
+        Duration stored =
+                layout.attachment(child.name()).map(Layout.Attachment::delay).orElse(null);
+        if (stored == null) {
+            return;
+        }
+        if (delays == null) {
+            Limits.checkSameDelay(child.name(), child.delay(), stored);
+        } else if (!declared(child).equals(stored)) {
+            try {
+                compare(delays, child);
+            } catch (StartRefusedException | StoreUnavailableException failure) {
+                throw failure;
+            } catch (FanoutException denied) {
+                LOG.info(
+                        "child={} gets its declared delay when a node starts cause={}",
+                        child.name(),
+                        denied.toString());
+            }
+        }
+    }
+
+    /** Follows changes of the stored delays, and stores shorter ones. Returns whether this node's capabilities changed. */
+    public synchronized boolean onSurvey(Layout layout, List<Node> alive, boolean stopping) {
+        DeclaredDelays source = delays;
+        if (source == null || stopping) {
+            return false;
+        }
+        Map<String, Duration> before = Map.copyOf(proposed);
+        for (ChildSpec<?> child : children.all()) {
+            layout.attachment(child.name()).ifPresent(attachment -> review(source, child, attachment.delay(), alive));
+        }
+        return !before.equals(proposed);
+    }
+
+    private void review(DeclaredDelays source, ChildSpec<?> child, Duration stored, List<Node> alive) {
+        Compared last = compared.get(child.name());
+        try {
+            if (!new Compared(declared(child), stored).equals(last)) {
+                if (last != null) {
+                    neededAt.put(child.name(), store.platform().nanoTime());
+                }
+                compare(source, child);
+            } else if (proposed.containsKey(child.name())) {
+                shorten(source, child.name(), stored, alive);
+            }
+        } catch (StartRefusedException refused) {
+            compared.put(child.name(), new Compared(declared(child), stored));
+            LOG.error("child={} keeps delay={}: {}", child.name(), stored, refused.getMessage());
+        }
+    }
+
+    private void compare(DeclaredDelays source, ChildSpec<?> child) {
+        String name = child.name();
+        Duration declared = declared(child);
+        StoredDelay stored = source.storedDelay(name).orElse(null);
+        proposed.remove(name);
+        if (stored != null) {
+            Duration current = stored.delay();
+            if (declared.equals(stored.replaced())) {
+                LOG.warn(
+                        "child={} declares delay={}, but an operator has set {}; update the declaration",
+                        name,
+                        declared,
+                        current);
+            } else if (declared.compareTo(current) > 0) {
+                if (!adopt(source, name, current, declared)) {
+                    compare(source, child);
+                    return;
+                }
+                current = declared;
+            } else if (!declared.equals(current) || stored.replaced() != null) {
+                LOG.info("child={} gets delay={} once no live node declares a longer one", name, declared);
+                proposed.put(name, declared);
+            }
+            compared.put(name, new Compared(declared, current));
+        }
+        capabilities.proposedDelays(proposed.entrySet().stream()
+                .map(entry -> prefix(entry.getKey()) + entry.getValue() + ")")
+                .collect(Collectors.toSet()));
+    }
+
+    private void shorten(DeclaredDelays source, String child, Duration stored, List<Node> alive) {
+        List<Optional<Duration>> proposals = alive.stream()
+                .filter(node -> node.children().contains(child))
+                .map(node -> proposal(node, child))
+                .toList();
+        long now = store.platform().nanoTime();
+        Long needed = neededAt.get(child);
+        if (proposals.contains(Optional.<Duration>empty())) {
+            neededAt.put(child, now);
+        } else if (needed == null || now - needed >= grace) {
+            proposals.stream()
+                    .flatMap(Optional::stream)
+                    .max(Comparator.naturalOrder())
+                    .ifPresent(longest -> {
+                        // Another node may have stored it first, without a visible change if only an override has
+                        // ended.
+                        if (!source.storedDelay(child).equals(Optional.of(new StoredDelay(longest, null)))) {
+                            adopt(source, child, stored, longest);
+                        }
+                        compared.remove(child);
+                    });
+        }
+    }
+
+    private static boolean adopt(DeclaredDelays source, String child, Duration stored, Duration declared) {
+        boolean adopted = source.adoptDelay(child, stored, declared);
+        if (adopted) {
+            LOG.info("child={} has the declared delay={} previous={}", child, declared, stored);
+        }
+        return adopted;
+    }
+
+    private static Optional<Duration> proposal(Node node, String child) {
+        String prefix = prefix(child);
+        return node.children().stream()
+                .filter(capability -> capability.startsWith(prefix))
+                .map(capability -> Duration.parse(capability.substring(prefix.length(), capability.length() - 1)))
+                .findAny();
+    }
+
+    private static String prefix(String child) {
+        return "~" + child + "(";
+    }
+
+    /** Rounds up to microseconds, as the PostgreSQL store does. */
+    private static Duration declared(ChildSpec<?> child) {
+        return child.delay().plusNanos(999).truncatedTo(ChronoUnit.MICROS);
+    }
+}
