@@ -16,6 +16,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.PGConnection;
 
 /** Runs a node on the previous release's jars of fanout-core and fanout-postgres, which a system property names as a class path. */
 @FanoutTest
@@ -80,13 +82,20 @@ class ReleasedNodeTest {
             String require = "select fanout.require_version(" + KnownMigrations.latest() + ", 'a test')::text";
             try (Subprocess node = start(database)) {
                 awaitDeliveries(node, database);
-                if (psql) {
-                    try (Subprocess script =
-                            Subprocess.psql(folder, database, PostgresStore.upgradeScript("fanout", 15))) {
-                        script.awaitSuccess();
+                try (Connection appender = database.connect();
+                        Statement statement = appender.createStatement()) {
+                    appender.setAutoCommit(false);
+                    statement.execute("select fanout.emit('customer', 'slow', 'customer.changed', '{}')");
+                    try (Subprocess upgrade = psql
+                            ? Subprocess.psql(folder, database, PostgresStore.upgradeScript("fanout", 15))
+                            : Subprocess.java(
+                                    folder, database, Subprocess.classPath(), OnlineUpgradeTest.Migrating.class)) {
+                        upgrade.awaitOutput(
+                                "pid " + appender.unwrap(PGConnection.class).getBackendPID());
+                        awaitDeliveries(node, database);
+                        appender.commit();
+                        upgrade.awaitSuccess();
                     }
-                } else {
-                    CustomerApplication.secondVersion(database.pool(4)).close();
                 }
                 awaitDeliveries(node, database);
                 assertThat(database.text(require)).isEqualTo("false");
