@@ -34,6 +34,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     private final JsonFactory strict;
 
     private final Map<Type, Optional<String>> lostOnRead = new ConcurrentHashMap<>();
+    private final RoundTripCheck roundTrips = new RoundTripCheck(this::write, this::decode);
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson2Codec() {
@@ -89,7 +90,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         Codecs.requireJson(mapper, mapper.getFactory().getFormatName());
         this.mapper = new MapperCopy(mapper)
                 .registerModule(new Jackson2ForeignTreeModule())
-                .registerModule(new Jackson2LostFieldsModule());
+                .registerModule(new Jackson2LostFieldsModule(roundTrips));
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.getFactory().streamReadConstraints()))
                 .build();
@@ -108,14 +109,18 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
 
     @Override
     public String encode(@Nullable Object value) {
-        String json;
+        String json = write(value);
+        check(json);
+        roundTrips.check(value);
+        return json;
+    }
+
+    private String write(@Nullable Object value) {
         try {
-            json = mapper.writeValueAsString(value);
+            return mapper.writeValueAsString(value);
         } catch (JsonProcessingException failure) {
             throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
         }
-        check(json);
-        return json;
     }
 
     @Override
@@ -131,6 +136,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         }
         String json = buffer.toString();
         check(json);
+        roundTrips.check(value);
         return json;
     }
 

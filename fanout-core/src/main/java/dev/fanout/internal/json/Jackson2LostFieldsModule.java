@@ -3,15 +3,20 @@ package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonBackReference;
+import com.fasterxml.jackson.annotation.JsonIdentityReference;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonView;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
@@ -20,28 +25,40 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.impl.UnknownSerializer;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
+import com.fasterxml.jackson.databind.ser.std.ToEmptyObjectSerializer;
 import java.io.IOException;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Makes Jackson 2 refuse to write an object, at any depth, whose fields it would silently leave out. */
 final class Jackson2LostFieldsModule extends SimpleModule {
 
     private static final long serialVersionUID = 1L;
 
-    Jackson2LostFieldsModule() {
+    private final transient RoundTripCheck roundTrips;
+
+    Jackson2LostFieldsModule(RoundTripCheck roundTrips) {
         super(Jackson2LostFieldsModule.class.getName());
+        this.roundTrips = roundTrips;
     }
 
     @Override
     public void setupModule(SetupContext context) {
-        context.addBeanSerializerModifier(new Modifier());
+        context.addBeanSerializerModifier(new Modifier(roundTrips));
     }
 
     private static final class Modifier extends BeanSerializerModifier {
 
         private static final long serialVersionUID = 1L;
+
+        private final transient RoundTripCheck roundTrips;
+
+        Modifier(RoundTripCheck roundTrips) {
+            this.roundTrips = roundTrips;
+        }
 
         @Override
         public JsonSerializer<?> modifySerializer(
@@ -55,9 +72,50 @@ final class Jackson2LostFieldsModule extends SimpleModule {
                     .filter(BeanPropertyDefinition::couldSerialize)
                     .map(BeanPropertyDefinition::getInternalName)
                     .collect(Collectors.toSet());
-            String problem = PayloadClasses.lostOnWrite(bean.getBeanClass(), written, configured(bean.getClassInfo()));
-            // Fails at the first value, because a property of this type may always be null.
-            return problem == null ? serializer : new Refusal(problem);
+            Class<?> type = bean.getBeanClass();
+            Set<String> configured = configured(bean.getClassInfo());
+            String problem = PayloadClasses.lostOnWrite(type, written, configured);
+            if (problem != null) {
+                // Fails at the first value, because a property of this type may always be null.
+                return new Refusal(problem);
+            }
+            List<BeanShape.Property> properties = bean.findProperties().stream()
+                    .filter(BeanPropertyDefinition::couldSerialize)
+                    .map(property -> describe(property))
+                    .toList();
+            roundTrips.register(BeanShape.of(type, properties, configured));
+            return serializer instanceof UnknownSerializer && PayloadClasses.ignoresAllFields(type, configured)
+                    ? new EmptyObject(type)
+                    : serializer;
+        }
+    }
+
+    private static BeanShape.Property describe(BeanPropertyDefinition property) {
+        AnnotatedMember accessor = property.getAccessor();
+        boolean customized = Stream.of(
+                        JsonSerialize.class,
+                        JsonDeserialize.class,
+                        JsonTypeInfo.class,
+                        JsonView.class,
+                        JsonIdentityReference.class,
+                        JsonIgnoreProperties.class,
+                        JsonIncludeProperties.class)
+                .anyMatch(accessor::hasAnnotation);
+        return new BeanShape.Property(
+                property.getInternalName(),
+                property.getName(),
+                accessor.getRawType(),
+                property.couldDeserialize(),
+                customized);
+    }
+
+    /** Writes {@code {}} even if the mapper fails on empty beans. */
+    private static final class EmptyObject extends ToEmptyObjectSerializer {
+
+        private static final long serialVersionUID = 1L;
+
+        EmptyObject(Class<?> type) {
+            super(type);
         }
     }
 
@@ -68,7 +126,7 @@ final class Jackson2LostFieldsModule extends SimpleModule {
         type.memberMethods().forEach(members::add);
         Set<String> names = members.stream()
                 .filter(member -> member.hasAnnotation(JsonIgnore.class)
-                        || member.hasAnnotation(JsonProperty.class)
+                        || PayloadClasses.configures(member.getAnnotation(JsonProperty.class), member.getMember())
                         || member.hasAnnotation(JsonBackReference.class)
                         || member.hasAnnotation(JacksonInject.class))
                 .map(AnnotatedMember::getName)

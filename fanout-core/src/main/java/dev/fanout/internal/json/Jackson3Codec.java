@@ -27,6 +27,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     private final JsonFactory strict;
 
     private final Map<Type, Optional<String>> lostOnRead = new ConcurrentHashMap<>();
+    private final RoundTripCheck roundTrips = new RoundTripCheck(this::write, this::decode);
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson3Codec() {
@@ -45,7 +46,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
         Codecs.requireJson(mapper, mapper.tokenStreamFactory().getFormatName());
         this.mapper = mapper.rebuild()
                 .addModule(new Jackson3ForeignTreeModule())
-                .addModule(new Jackson3LostFieldsModule())
+                .addModule(new Jackson3LostFieldsModule(roundTrips))
                 .build();
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.tokenStreamFactory().streamReadConstraints()))
@@ -65,14 +66,18 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     @Override
     public String encode(@Nullable Object value) {
-        String json;
+        String json = write(value);
+        check(json);
+        roundTrips.check(value);
+        return json;
+    }
+
+    private String write(@Nullable Object value) {
         try {
-            json = mapper.writeValueAsString(value);
+            return mapper.writeValueAsString(value);
         } catch (JacksonException failure) {
             throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
         }
-        check(json);
-        return json;
     }
 
     @Override
@@ -88,6 +93,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
         }
         String json = buffer.toString();
         check(json);
+        roundTrips.check(value);
         return json;
     }
 

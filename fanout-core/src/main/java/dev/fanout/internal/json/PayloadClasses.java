@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreType;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.fanout.CodecException;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Member;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.List;
@@ -12,7 +15,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the fields that Jackson would silently leave out. Names no Jackson type, because either version may be absent. */
+/** Finds the fields that Jackson would silently leave out. Names only the annotations that both versions share. */
 final class PayloadClasses {
 
     private PayloadClasses() {}
@@ -27,9 +30,7 @@ final class PayloadClasses {
      * @param configured the names of the fields and methods that the application has annotated or ignored
      */
     static @Nullable String lostOnWrite(Class<?> type, Set<String> written, Set<String> configured) {
-        List<Field> fields = fields(type).stream()
-                .filter(field -> accessorNames(field.getName()).noneMatch(configured::contains))
-                .toList();
+        List<Field> fields = unconfiguredFields(type, configured);
         // A property under another name may carry a field's content.
         if (written.stream()
                         .filter(name -> accessorNames(name).noneMatch(configured::contains))
@@ -41,10 +42,37 @@ final class PayloadClasses {
                 .filter(field -> written.isEmpty() || (!written.contains(field.getName()) && isReadable(field)))
                 .map(Field::getName)
                 .toList();
-        return lost.isEmpty()
-                ? null
-                : "Jackson would leave out the fields " + lost + " of " + type.getName() + ". Make the class a record,"
-                        + " add public getters or @JsonProperty, or mark the fields with @JsonIgnore";
+        return lost.isEmpty() ? null : leftOut(type, lost);
+    }
+
+    static String leftOut(Class<?> type, List<String> fields) {
+        return "Jackson would leave out the fields " + fields + " of " + type.getName() + ". Make the class a record,"
+                + " add public getters or @JsonProperty, or mark the fields with @JsonIgnore";
+    }
+
+    /** Lists the fields that the application has neither annotated nor ignored. */
+    static List<Field> unconfiguredFields(Class<?> type, Set<String> configured) {
+        return fields(type).stream()
+                .filter(field -> accessorNames(field.getName()).noneMatch(configured::contains))
+                .filter(field -> !configured.contains(prefixed("set", field.getName())))
+                .filter(field -> !field.getType().isAnnotationPresent(JsonIgnoreType.class))
+                .toList();
+    }
+
+    /** Returns whether the class has instance fields, and the application has excluded each of them. */
+    static boolean ignoresAllFields(Class<?> type, Set<String> configured) {
+        return !fields(type).isEmpty() && unconfiguredFields(type, configured).isEmpty();
+    }
+
+    /** Returns whether an annotation decides if a field is written. On a setter, only {@code WRITE_ONLY} does. */
+    static boolean configures(@Nullable JsonProperty annotation, Member member) {
+        return annotation != null
+                && (annotation.access() == JsonProperty.Access.WRITE_ONLY
+                        || !(member instanceof Method method && method.getParameterCount() > 0));
+    }
+
+    static String prefixed(String prefix, String name) {
+        return prefix + Character.toUpperCase(name.charAt(0)) + name.substring(1);
     }
 
     /** Explains why reading a class without writable properties loses content, or returns null. */
@@ -82,7 +110,7 @@ final class PayloadClasses {
         return type.isMemberClass() && !Modifier.isStatic(type.getModifiers());
     }
 
-    private static List<Field> fields(Class<?> type) {
+    static List<Field> fields(Class<?> type) {
         return hierarchy(type)
                 .flatMap(each -> Arrays.stream(each.getDeclaredFields()))
                 .filter(field -> (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0)
@@ -91,23 +119,30 @@ final class PayloadClasses {
                 .toList();
     }
 
-    private static Stream<Class<?>> hierarchy(Class<?> type) {
+    static Stream<Class<?>> hierarchy(Class<?> type) {
         return Stream.<Class<?>>iterate(type, each -> each != null && each != Object.class, Class::getSuperclass);
     }
 
     private static Stream<String> accessorNames(String name) {
-        String capitalized = Character.toUpperCase(name.charAt(0)) + name.substring(1);
-        return Stream.of(name, "get" + capitalized, "is" + capitalized);
+        return Stream.of(name, prefixed("get", name), prefixed("is", name));
     }
 
-    private static boolean isReadable(Field field) {
+    static boolean isReadable(Field field) {
+        if (field.getName().equals("hashCode") || field.getName().equals("toString")) {
+            return false; // caches the method of that name
+        }
         Class<?> owner = field.getDeclaringClass();
         return !owner.getName().startsWith("java.")
                 && (isExposed(field)
                         || Arrays.stream(owner.getDeclaredMethods())
                                 .filter(method -> method.getParameterCount() == 0 && isExposed(method))
-                                .anyMatch(
-                                        method -> accessorNames(field.getName()).anyMatch(method.getName()::equals)));
+                                .anyMatch(method -> isAccessor(method.getName(), field)));
+    }
+
+    private static boolean isAccessor(String method, Field field) {
+        return accessorNames(field.getName()).anyMatch(method::equals)
+                || ((field.getType() == boolean.class || field.getType() == Boolean.class)
+                        && method.equals(prefixed("has", field.getName())));
     }
 
     private static boolean isExposed(Member member) {

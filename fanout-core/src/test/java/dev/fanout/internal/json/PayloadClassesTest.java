@@ -16,10 +16,13 @@ import com.fasterxml.jackson.databind.SerializationFeature;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import java.math.BigDecimal;
+import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
@@ -101,6 +104,126 @@ class PayloadClassesTest {
         }
     }
 
+    static class SetterOnly {
+        public String id = "1";
+        private int quantity;
+
+        public void setQuantity(int quantity) {
+            this.quantity = quantity;
+        }
+
+        @Override
+        public String toString() {
+            return id + quantity;
+        }
+    }
+
+    static class Labelled extends SetterOnly {
+        public String getLabel() {
+            return "#" + id;
+        }
+    }
+
+    static class ParameterOnly {
+        public final String id;
+        private final int quantity;
+
+        ParameterOnly(String id, int quantity) {
+            this.id = id;
+            this.quantity = quantity;
+        }
+
+        @Override
+        public String toString() {
+            return id + quantity;
+        }
+    }
+
+    static class Stocked {
+        public String id = "1";
+        private boolean stock = true;
+
+        public boolean hasStock() {
+            return stock;
+        }
+    }
+
+    static class OtherName {
+        public String id = "1";
+        private @Nullable String q;
+
+        public @Nullable String getQuantity() {
+            return q;
+        }
+    }
+
+    static class Cached {
+        public String id = "1";
+        private @Nullable String text;
+        private int hashCode;
+        private @Nullable String password;
+        private @Nullable Clock clock;
+
+        public String getLabel() {
+            if (text == null) {
+                text = "#" + id;
+            }
+            return text;
+        }
+
+        @JsonProperty(access = JsonProperty.Access.WRITE_ONLY)
+        public void setPassword(String password) {
+            this.password = password;
+        }
+
+        void setClock(Clock clock) {
+            this.clock = clock;
+        }
+
+        @Override
+        public int hashCode() {
+            if (hashCode == 0) {
+                hashCode = Objects.hash(id, password, clock);
+            }
+            return hashCode;
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return this == other;
+        }
+    }
+
+    static class AllIgnored {
+        @JsonIgnore
+        String password = "secret";
+    }
+
+    static class Animal {
+        public String name = "a";
+    }
+
+    static class Dog extends Animal {
+        public int volume = 3;
+    }
+
+    record Pet(Animal animal) {}
+
+    record Kennel(Map<String, List<Animal>> animals) {}
+
+    record TypedPet(
+            @JsonTypeInfo(use = JsonTypeInfo.Id.CLASS) Animal animal) {}
+
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+    @JsonSubTypes(@JsonSubTypes.Type(Circle.class))
+    static class Shape {}
+
+    static class Circle extends Shape {
+        public int radius = 2;
+    }
+
+    record Drawing(Shape shape, Object any) {}
+
     interface Untyped {}
 
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
@@ -127,6 +250,52 @@ class PayloadClassesTest {
                     .hasMessageNotContaining("secret");
         }
         assertThatThrownBy(() -> codec.encode(new PartlyFluent())).hasMessageContaining("[item]");
+    }
+
+    @ParameterizedTest
+    @FieldSource("codecs")
+    void refusesAFieldThatHasNoGetter(Codec codec) {
+        for (SetterOnly payload : List.of(new SetterOnly(), new Labelled())) {
+            assertThat(codec.encode(payload)).contains("id");
+            payload.setQuantity(5);
+            // A strict mapper cannot read the computed property, so decoding fails instead.
+            if (!(payload instanceof Labelled && codec == codecs.get(1))) {
+                assertThatThrownBy(() -> codec.encode(List.of(payload))).hasMessageContaining("[quantity]");
+            }
+        }
+        assertThatThrownBy(() -> ((BoundedEncoder) codec).encode(new ParameterOnly("1", 5), 1000))
+                .isInstanceOf(CodecException.class)
+                .hasMessageContaining("[quantity]");
+        assertThatThrownBy(() -> codec.encode(new Stocked())).hasMessageContaining("[stock]");
+    }
+
+    @Test
+    void refusesWhatIsWrittenButNotReadBack() {
+        OtherName renamed = new OtherName();
+        renamed.q = "secret";
+        for (Codec codec : List.of(new Jackson2Codec(), new Jackson3Codec())) {
+            assertThatThrownBy(() -> codec.encode(renamed))
+                    .hasMessageContainingAll("'quantity'", "setter")
+                    .hasMessageNotContaining("secret");
+            for (Object payload : List.of(new Pet(new Dog()), new Kennel(Map.of("a", List.of(new Dog()))))) {
+                assertThatThrownBy(() -> codec.encode(payload))
+                        .hasMessageContainingAll("$Dog", "$Animal", "@JsonTypeInfo");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @FieldSource("codecs")
+    void writesCachesAndSubclassesThatLoseNothing(Codec codec) {
+        Cached cached = new Cached();
+        cached.setPassword("secret");
+        cached.setClock(Clock.systemUTC());
+        assertThat(cached.hashCode()).isNotZero();
+        assertThat(codec.encode(cached)).isEqualTo("{\"id\":\"1\",\"label\":\"#1\"}");
+        assertThat(codec.encode(new AllIgnored())).isEqualTo("{}");
+        assertThat(codec.encode(new Pet(new Animal() {}))).contains("name");
+        assertThat(codec.encode(new TypedPet(new Dog()))).contains("volume");
+        assertThat(codec.encode(new Drawing(new Circle(), new Dog()))).contains("radius", "volume");
     }
 
     @ParameterizedTest

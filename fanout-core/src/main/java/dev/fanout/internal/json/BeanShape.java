@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.json;
+
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Parameter;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * How the fields of a class relate to the properties that Jackson writes for it.
+ *
+ * @param written the fields that have a property with default serialization
+ * @param unwrittenInputs the fields without a property that callers can set or read
+ * @param readOnly the JSON names of the properties that Jackson cannot set, and that may return a field of another name
+ * @param hasComputed whether a property has no field of its name, so that it may carry the content of any field
+ */
+record BeanShape(
+        Class<?> type, List<Field> written, List<Field> unwrittenInputs, List<String> readOnly, boolean hasComputed) {
+
+    /**
+     * A property that Jackson writes.
+     *
+     * @param customized whether an annotation changes how its value is written or read
+     */
+    record Property(String javaName, String jsonName, Class<?> type, boolean settable, boolean customized) {
+
+        /** Lombok and Kotlin give the field {@code isPaid} the property {@code paid}. */
+        boolean belongsTo(Field field) {
+            String name = field.getName();
+            return name.equals(javaName)
+                    || (settable && (name.equalsIgnoreCase(javaName) || name.equalsIgnoreCase("is" + javaName)));
+        }
+    }
+
+    static BeanShape of(Class<?> type, List<Property> properties, Set<String> configured) {
+        List<Field> fields = PayloadClasses.fields(type);
+        List<Field> written = fields.stream()
+                .filter(field -> properties.stream().anyMatch(one -> one.belongsTo(field) && !one.customized()))
+                .filter(Field::trySetAccessible)
+                .toList();
+        List<Field> unwritten = PayloadClasses.unconfiguredFields(type, configured).stream()
+                .filter(field -> !type.isRecord() && properties.stream().noneMatch(one -> one.belongsTo(field)))
+                .filter(field -> holdsData(field) && field.trySetAccessible())
+                .toList();
+        List<Property> computed = properties.stream()
+                .filter(one -> fields.stream().noneMatch(one::belongsTo))
+                .toList();
+        return new BeanShape(
+                type,
+                written,
+                unwritten.stream()
+                        .filter(field ->
+                                PayloadClasses.isReadable(field) || hasSetter(type, field) || hasParameter(field))
+                        .toList(),
+                computed.stream()
+                        .filter(one -> !one.settable() && unwritten.stream().anyMatch(f -> f.getType() == one.type()))
+                        .map(Property::jsonName)
+                        .toList(),
+                !computed.isEmpty());
+    }
+
+    /** A field of an abstract type, such as a clock or a listener, is taken for a collaborator. */
+    private static boolean holdsData(Field field) {
+        Class<?> type = field.getType();
+        return Arrays.stream(field.getAnnotations())
+                        .noneMatch(one -> one.annotationType().getSimpleName().equals("Transient"))
+                && (type.isPrimitive()
+                        || type.isArray()
+                        || type.isEnum()
+                        || Collection.class.isAssignableFrom(type)
+                        || Map.class.isAssignableFrom(type)
+                        || !Modifier.isAbstract(type.getModifiers()));
+    }
+
+    private static boolean hasSetter(Class<?> type, Field field) {
+        String name = field.getName();
+        List<String> names = List.of(name, PayloadClasses.prefixed("set", name), PayloadClasses.prefixed("with", name));
+        return PayloadClasses.hierarchy(type)
+                .flatMap(each -> Arrays.stream(each.getDeclaredMethods()))
+                .anyMatch(method -> method.getParameterCount() == 1
+                        && !Modifier.isPrivate(method.getModifiers())
+                        && names.contains(method.getName()));
+    }
+
+    private static boolean hasParameter(Field field) {
+        return Arrays.stream(field.getDeclaringClass().getDeclaredConstructors())
+                .anyMatch(constructor -> !constructor.isSynthetic() && takes(constructor, field));
+    }
+
+    /** Without parameter names, the constructor must have one parameter for each field of this field's type. */
+    private static boolean takes(Constructor<?> constructor, Field field) {
+        List<Parameter> candidates = Arrays.stream(constructor.getParameters())
+                .filter(parameter -> parameter.getType() == field.getType() && !isExcluded(parameter))
+                .toList();
+        if (candidates.stream().allMatch(Parameter::isNamePresent)) {
+            return candidates.stream().anyMatch(parameter -> parameter.getName().equals(field.getName()));
+        }
+        return candidates.size()
+                == PayloadClasses.fields(field.getDeclaringClass()).stream()
+                        .filter(other -> other.getType() == field.getType())
+                        .count();
+    }
+
+    private static boolean isExcluded(Parameter parameter) {
+        JsonProperty property = parameter.getAnnotation(JsonProperty.class);
+        return parameter.isAnnotationPresent(JacksonInject.class)
+                || (property != null && property.access() == JsonProperty.Access.WRITE_ONLY);
+    }
+}

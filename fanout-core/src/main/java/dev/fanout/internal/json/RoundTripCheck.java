@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.json;
+
+import dev.fanout.CodecException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.lang.reflect.WildcardType;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses a payload whose values show a loss that its classes only suggest. A class cannot tell a cache from content, so
+ * this check encodes and decodes each suspect object and compares the copy. Records and beans whose fields all have
+ * properties are never copied. Thread-safe.
+ */
+final class RoundTripCheck {
+
+    private final Function<Object, String> encoder;
+    private final BiFunction<String, Class<?>, @Nullable Object> decoder;
+    private final Map<Class<?>, BeanShape> shapes = new ConcurrentHashMap<>();
+
+    /** The pairs of declared class and subclass that Jackson has read back as the subclass. */
+    private final Set<List<Class<?>>> polymorphic = ConcurrentHashMap.newKeySet();
+
+    /** A decoded object, with the JSON properties of the original and its own. */
+    private record Copy(Object value, Map<?, ?> before, Map<?, ?> after) {}
+
+    RoundTripCheck(Function<Object, String> encoder, BiFunction<String, Class<?>, @Nullable Object> decoder) {
+        this.encoder = encoder;
+        this.decoder = decoder;
+    }
+
+    /** Adds a class that Jackson writes as a bean. Objects of other classes are not inspected. */
+    void register(BeanShape shape) {
+        shapes.put(shape.type(), shape);
+    }
+
+    /** Checks a payload and the objects in it. MUST follow encoding it, which registers its classes. */
+    void check(@Nullable Object payload) {
+        visit(payload, Object.class, Collections.newSetFromMap(new IdentityHashMap<>(4)));
+    }
+
+    private void visit(@Nullable Object value, Type declared, Set<Object> visited) {
+        if (value == null) {
+            return;
+        }
+        BeanShape shape = shapes.get(value.getClass());
+        if (shape == null) {
+            Collection<?> elements = elements(value);
+            if (!elements.isEmpty() && visited.add(value)) {
+                Type elementType = elementType(declared);
+                elements.forEach(element -> visit(element, elementType, visited));
+            }
+            return;
+        }
+        checkSubclass(value, shape, rawClass(declared));
+        if (visited.add(value)) {
+            checkFields(value, shape);
+            for (Field field : shape.written()) {
+                if (!field.getType().isPrimitive()) {
+                    visit(read(field, value), field.getGenericType(), visited);
+                }
+            }
+        }
+    }
+
+    private void checkSubclass(Object value, BeanShape shape, Class<?> declared) {
+        if (declared == shape.type()
+                || declared == Object.class
+                || Modifier.isAbstract(declared.getModifiers())
+                || shape.written().stream().allMatch(f -> f.getDeclaringClass().isAssignableFrom(declared))
+                || polymorphic.contains(List.of(declared, shape.type()))) {
+            return;
+        }
+        Copy copy = copy(value, declared);
+        if (copy == null) {
+            return;
+        }
+        if (copy.value().getClass() == shape.type()) {
+            polymorphic.add(List.of(declared, shape.type()));
+        } else if (copy.before().entrySet().stream()
+                .anyMatch(entry -> entry.getValue() != null && !copy.after().containsKey(entry.getKey()))) {
+            throw refusal("Jackson would read a " + shape.type().getName() + " back as its declared type "
+                    + declared.getName() + ", without the fields of the subclass. Declare the subclass, or add"
+                    + " @JsonTypeInfo");
+        }
+    }
+
+    private void checkFields(Object value, BeanShape shape) {
+        if (shape.unwrittenInputs().isEmpty() && shape.readOnly().isEmpty()) {
+            return;
+        }
+        Copy copy = copy(value, shape.type());
+        List<String> lost = new ArrayList<>();
+        for (Field field : shape.unwrittenInputs()) {
+            Object content = read(field, value);
+            // A computed property does not carry the field if the copy lacks the content and has the same JSON.
+            if (copy == null
+                    ? !shape.hasComputed() && !isEmpty(content)
+                    : differs(content, read(field, copy.value()))
+                            && (!shape.hasComputed() || copy.before().equals(copy.after()))) {
+                lost.add(field.getName());
+            }
+        }
+        if (!lost.isEmpty()) {
+            throw refusal(PayloadClasses.leftOut(shape.type(), lost));
+        }
+        for (String name : shape.readOnly()) {
+            if (copy != null
+                    && !isEmpty(copy.before().get(name))
+                    && isEmpty(copy.after().get(name))) {
+                throw refusal("Jackson would not read back the property '" + name + "' of "
+                        + shape.type().getName() + ". Give its field the getter's name, or add a setter or"
+                        + " @JsonProperty to the field");
+            }
+        }
+    }
+
+    /** Returns null if Jackson cannot read the class. Such a class may be meant only for writing. */
+    private @Nullable Copy copy(Object value, Class<?> type) {
+        try {
+            String json = encoder.apply(value);
+            Object copy = decoder.apply(json, type);
+            return type.isInstance(copy)
+                            && decoder.apply(json, Map.class) instanceof Map<?, ?> before
+                            && decoder.apply(encoder.apply(Objects.requireNonNull(copy)), Map.class)
+                                    instanceof Map<?, ?> after
+                    ? new Copy(Objects.requireNonNull(copy), before, after)
+                    : null;
+        } catch (RuntimeException unreadable) {
+            return null;
+        }
+    }
+
+    /** Compares only values whose {@code equals} is known to compare content. */
+    private static boolean differs(@Nullable Object original, @Nullable Object copy) {
+        return original instanceof Comparable ? !original.equals(copy) : !isEmpty(original) && isEmpty(copy);
+    }
+
+    private static boolean isEmpty(@Nullable Object value) {
+        return value == null
+                || value.equals(false)
+                || (value instanceof Number number && number.doubleValue() == 0)
+                || (value instanceof Collection<?> collection && collection.isEmpty())
+                || (value instanceof Map<?, ?> map && map.isEmpty());
+    }
+
+    /** Iterates only the JDK's containers: another one may load its elements lazily. */
+    private static Collection<?> elements(Object value) {
+        if (value instanceof Object[] array) {
+            return Arrays.asList(array);
+        }
+        if (!value.getClass().getName().startsWith("java.util.")) {
+            return List.of();
+        }
+        if (value instanceof Optional<?> optional) {
+            return optional.stream().toList();
+        }
+        if (value instanceof Map<?, ?> map) {
+            return map.values();
+        }
+        return value instanceof Collection<?> collection ? collection : List.of();
+    }
+
+    private static Type elementType(Type container) {
+        if (container instanceof ParameterizedType generic) {
+            Type[] arguments = generic.getActualTypeArguments();
+            Type last = arguments.length == 0 ? Object.class : arguments[arguments.length - 1];
+            return last instanceof WildcardType wildcard ? wildcard.getUpperBounds()[0] : last;
+        }
+        return container instanceof Class<?> type && type.isArray() ? type.getComponentType() : Object.class;
+    }
+
+    private static Class<?> rawClass(Type type) {
+        Type raw = type instanceof ParameterizedType generic ? generic.getRawType() : type;
+        return raw instanceof Class<?> known ? known : Object.class;
+    }
+
+    private static @Nullable Object read(Field field, Object owner) {
+        try {
+            return field.get(owner);
+        } catch (IllegalAccessException impossible) {
+            throw new IllegalStateException("BeanShape lists only accessible fields", impossible);
+        }
+    }
+
+    private static CodecException refusal(String problem) {
+        return new CodecException("it can't be written as JSON: " + problem, null);
+    }
+}
