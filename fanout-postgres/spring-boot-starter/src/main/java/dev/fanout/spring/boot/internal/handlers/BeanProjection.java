@@ -32,7 +32,7 @@ sealed class BeanProjection implements Projection, TransactionalProjection<Conne
     private volatile @Nullable ProjectionTarget target;
 
     /** What the bean definition declares. */
-    record Declared(HandlerBean bean, Role role, HandlerMethods methods) {}
+    record Declared(HandlerBean bean, Role role, HandlerMethods methods, SkippedErasures erasures) {}
 
     private BeanProjection(Declared declared, Class<?> type, Supplier<Object> instance) {
         this.declared = declared;
@@ -52,11 +52,16 @@ sealed class BeanProjection implements Projection, TransactionalProjection<Conne
         return mayBatch ? new Batching(declared, type, instance) : new BeanProjection(declared, type, instance);
     }
 
+    final SkippedErasures erasures() {
+        return declared.erasures();
+    }
+
     /** Obtains and checks the bean. Takes no lock, because creating a bean takes the container's. */
     final ProjectionTarget target() {
         ProjectionTarget known = target;
         if (known == null) {
-            known = new ProjectionTarget(declared.bean(), instance.get(), declared.role(), declared.methods());
+            known = new ProjectionTarget(
+                    declared.bean(), instance.get(), declared.role(), declared.methods(), declared.erasures());
             target = known;
         }
         return known;

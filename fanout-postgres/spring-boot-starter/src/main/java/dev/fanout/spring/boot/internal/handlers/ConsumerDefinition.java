@@ -159,13 +159,26 @@ record ConsumerDefinition(
         }
     }
 
+    /** Creates the reporter for {@link #consumer}. Beans that share a queue differ in their instance or tenant. */
+    SkippedErasures erasures() {
+        boolean isDefault = instance != null
+                && instance.id().equals("default")
+                && instance.tenant().equals(EntityRef.DEFAULT_TENANT);
+        String suffix = instance == null || isDefault ? "" : "/" + instance.tenant() + "/" + instance.id();
+        return new SkippedErasures(bean, methods, queue.name() + suffix, false);
+    }
+
     /** Obtains and checks the bean. */
-    ConsumerSpec consumer() {
+    ConsumerSpec consumer(SkippedErasures erasures) {
         Object target = bean.instance();
         HandlerMethods invocable =
                 methods(bean, HandlerBean.targetClass(target)).invocableOn(bean, target, methods);
-        ConsumerSpec.Handler handler =
-                target instanceof ConsumerSpec.Handler own ? own : item -> invocable.handle(target, item.event(), item);
+        ConsumerSpec.Handler handler = target instanceof ConsumerSpec.Handler own
+                ? own
+                : item -> {
+                    erasures.check(item.event());
+                    return invocable.handle(target, item.event(), item);
+                };
         ConsumerSpec consumer =
                 ConsumerSpec.of(handler).concurrency(concurrency).lease(lease);
         return instance == null || tenants == Tenants.ALL

@@ -177,6 +177,15 @@ final class HandlerMethods {
         return Outcome.skip("no @OnEvent method handles the type " + event.type());
     }
 
+    boolean handles(String type) {
+        return routes.stream().anyMatch(route -> route.types().passesType(type));
+    }
+
+    /** Returns whether a pattern could match the type of an erasure's tombstone. */
+    boolean mayHandleTombstones() {
+        return patterns().stream().anyMatch(pattern -> pattern.endsWith(".deleted") || pattern.endsWith("*"));
+    }
+
     boolean canReset() {
         return reset != null;
     }

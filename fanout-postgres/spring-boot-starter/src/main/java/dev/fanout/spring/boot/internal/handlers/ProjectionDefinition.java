@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
+import dev.fanout.Generations;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.spring.boot.FanoutProjection;
@@ -17,8 +18,10 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
         Role role = role(bean, annotation);
         HandlerMethods methods =
                 HandlerMethods.of(bean, bean.type(), role, ProjectionTarget.interfaceOf(bean.type(), role));
-        BeanProjection projection = BeanProjection.of(new BeanProjection.Declared(bean, role, methods));
         ChildSpec<Connection> child = options(bean, annotation, methods);
+        boolean rebuildsInPlace = methods.canReset() && !Generations.class.isAssignableFrom(bean.type());
+        SkippedErasures erasures = new SkippedErasures(bean, methods, child.name(), rebuildsInPlace);
+        BeanProjection projection = BeanProjection.of(new BeanProjection.Declared(bean, role, methods, erasures));
         if (role != Role.TRANSACTIONAL) {
             child = annotation.selfGated() ? child.selfGated(projection) : child.projection(projection);
             return new ProjectionDefinition(bean, child, projection);

@@ -20,16 +20,18 @@ final class ProjectionTarget {
     private final Object instance;
     private final @Nullable Class<?> implemented;
     private final HandlerMethods methods;
+    private final SkippedErasures erasures;
     private final boolean batches;
     private final boolean resets;
 
-    ProjectionTarget(HandlerBean bean, Object instance, Role role, HandlerMethods declared) {
+    ProjectionTarget(HandlerBean bean, Object instance, Role role, HandlerMethods declared, SkippedErasures erasures) {
         // A proxy overrides every method, so only the class behind it shows which defaults are in use.
         Class<?> type = HandlerBean.targetClass(instance);
         this.bean = bean;
         this.instance = instance;
         this.implemented = interfaceOf(type, role);
         this.methods = HandlerMethods.of(bean, type, role, implemented).invocableOn(bean, instance, declared);
+        this.erasures = erasures;
         this.batches = overridesBatch(type, role);
         this.resets = implemented == null ? methods.canReset() : overrides(type, implemented, "reset");
     }
@@ -70,6 +72,7 @@ final class ProjectionTarget {
 
     Outcome apply(Event event, @Nullable Connection tx) throws Exception {
         if (implemented == null) {
+            erasures.check(event);
             return methods.handle(instance, event, tx);
         }
         return implemented == Projection.class
@@ -86,6 +89,7 @@ final class ProjectionTarget {
     void reset(@Nullable Connection tx) throws Exception {
         if (implemented == null) {
             methods.reset(bean, instance, tx);
+            erasures.storeEmptied();
         } else if (implemented == Projection.class) {
             ((Projection) instance).reset();
         } else {

@@ -36,6 +36,7 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
     /** The consumers that run in other processes, because this one only appends. */
     private final List<ConsumerDefinition> remote;
 
+    private final List<ProjectionDefinition> projections;
     private final IgnoredTenants ignoredTenants;
     private final Duration shutdownTimeout;
     private final List<Subscription> subscriptions = new ArrayList<>();
@@ -58,6 +59,7 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
         this.fanout = fanout;
         this.definitions = properties.appendOnly() ? List.of() : registry.consumers();
         this.remote = properties.appendOnly() ? registry.consumers() : List.of();
+        this.projections = properties.appendOnly() ? List.of() : registry.projections();
         this.ignoredTenants = registry.ignoredTenants();
         this.shutdownTimeout = properties.shutdownTimeout();
         CustomizableThreadFactory threads = new CustomizableThreadFactory("fanout-instance-registration-");
@@ -68,7 +70,14 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
     /** Registers before the relay starts: an instance misses what is published before its first registration. */
     @Override
     public synchronized void afterSingletonsInstantiated() {
-        definitions.forEach(definition -> subscriptions.add(new Subscription(definition, definition.consumer())));
+        List<SkippedErasures> erasures = new ArrayList<>();
+        projections.forEach(projection -> erasures.add(projection.projection().erasures()));
+        for (ConsumerDefinition definition : definitions) {
+            SkippedErasures reporter = definition.erasures();
+            erasures.add(reporter);
+            subscriptions.add(new Subscription(definition, definition.consumer(reporter)));
+        }
+        SkippedErasures.start(fanout, erasures);
         ignoredTenants.reportTo(fanout);
         remote.forEach(this::widen);
         Instant now = Instant.now();
