@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,8 @@ final class DeclaredInstance {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(DeclaredInstance.class);
     private static final int PAGE = 10_000;
+    private static final String UNHANDLED = "items_unhandled";
+    private static final int MAX_REPORTED_TYPES = 20;
     private static final Duration PROBLEM_VALIDITY = Duration.ofDays(1);
 
     private final String queue;
@@ -54,6 +57,8 @@ final class DeclaredInstance {
     private final Set<Filter> writtenLater = new HashSet<>();
     /** When each kind of problem was last reported. */
     private final Map<String, Long> reportedAt = new HashMap<>();
+    /** The types of the items that this process has made dead, because no release handles them. */
+    private final Set<String> unhandledTypes = new TreeSet<>();
 
     private long knownChange;
     private boolean declared;
@@ -202,13 +207,21 @@ final class DeclaredInstance {
             return diverted;
         }
         Outcome outcome = handler.handle(item);
-        if (outcome instanceof Outcome.Skip) {
-            report(
-                    "items_skipped",
-                    "items of type '" + event.type() + "' were enqueued under an earlier filter, and were skipped",
-                    "Nothing, if their handler was removed on purpose. Otherwise find their events in the history");
+        // A rollback looks like the removal of a handler. Dead items block nothing, and a requeue recovers them.
+        return outcome instanceof Outcome.Skip ? unhandled(event) : outcome;
+    }
+
+    private synchronized Outcome unhandled(Event event) {
+        if (unhandledTypes.size() < MAX_REPORTED_TYPES && unhandledTypes.add(event.type())) {
+            reportedAt.remove(UNHANDLED);
         }
-        return outcome;
+        report(
+                UNHANDLED,
+                "no running release handles items of the types " + unhandledTypes
+                        + ", so they are dead; Queue.depths counts the dead items, and Queue.dead lists them",
+                "After a rollback, deploy the release that handles them, then requeue the dead items. Nothing, if their"
+                        + " handler was removed on purpose");
+        return Outcome.park("no running release handles items of type '" + event.type() + "'");
     }
 
     /** Decides on an event that this process's filter rejects. Returns null for one that an earlier filter enqueued. */
@@ -225,14 +238,13 @@ final class DeclaredInstance {
             return null;
         }
         if (!enqueued && writtenLater.stream().anyMatch(other -> Filters.passes(other, event))) {
-            String cause = "the release that handles items of type '" + event.type() + "' no longer runs";
-            report("items_unhandled", cause + ", so they are dead", "Deploy that release, then requeue the dead items");
-            return Outcome.park(cause);
+            return unhandled(event);
         }
         // The union of two filters can accept an event that neither does.
-        return enqueued || (!Filters.covers(spec.filter(), found) && !Filters.covers(found, spec.filter()))
-                ? Outcome.skip("no declared filter accepts the event")
-                : null;
+        if (enqueued || Filters.passes(Filters.union(found, spec.filter()), event)) {
+            return Outcome.skip("no declared filter accepts the event");
+        }
+        return Filters.covers(spec.filter(), found) || Filters.covers(found, spec.filter()) ? null : unhandled(event);
     }
 
     /** Retries are claimed first, so the delay grows: items that no consumer takes must leave time for the others. */

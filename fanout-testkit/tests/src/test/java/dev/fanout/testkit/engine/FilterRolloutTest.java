@@ -183,6 +183,28 @@ class FilterRolloutTest extends VirtualScene {
     }
 
     @Test
+    void aRequeueRecoversTheBacklogOfARolledBackRelease() {
+        Release next = new Release(Filter.type("placed", "paid", "noted", "shipped"));
+        next.fanout.start();
+        next.append("placed", "paid", "noted", "shipped");
+        next.settled().fanout.close();
+        Release old = new Release(NARROW).start();
+        time.pass(MINUTE);
+
+        assertThat(consumed.values()).hasSize(ENTITIES).containsOnly(List.of("placed", "shipped"));
+        assertThat(old.queue.dead("sender", 100)).hasSize(2 * ENTITIES);
+        assertThat(old.fanout.status().problems())
+                .filteredOn(problem -> problem.kind().equals("items_unhandled"))
+                .singleElement()
+                .satisfies(problem -> assertThat(problem.cause()).contains("[noted, paid]"));
+
+        old.fanout.close();
+        new Release(next.filter).start().settled().queue.requeue("sender");
+        time.pass(MINUTE);
+        assertThat(consumed.values()).containsOnly(List.of("placed", "shipped", "paid", "noted"));
+    }
+
+    @Test
     void aRemovedTypeGoesToOldNodesWhileTheyRunAndThenStallsNothing() {
         Release old = new Release(WIDE).start().settled();
         Release next = new Release(NARROW).start().settled();
