@@ -18,18 +18,16 @@ import java.util.Set;
  *
  * @param written the fields that have a property with default serialization
  * @param unwrittenInputs the fields without a property that callers can set or read
- * @param readOnly the JSON names of the properties that Jackson cannot set, and that may return a field of another name
  * @param hasComputed whether a property has no field of its name, so that it may carry the content of any field
  */
-record BeanShape(
-        Class<?> type, List<Field> written, List<Field> unwrittenInputs, List<String> readOnly, boolean hasComputed) {
+record BeanShape(Class<?> type, List<Field> written, List<Field> unwrittenInputs, boolean hasComputed) {
 
     /**
      * A property that Jackson writes.
      *
      * @param customized whether an annotation changes how its value is written or read
      */
-    record Property(String javaName, String jsonName, Class<?> type, boolean settable, boolean customized) {
+    record Property(String javaName, boolean settable, boolean customized) {
 
         /** Lombok and Kotlin give the field {@code isPaid} the property {@code paid}. */
         boolean belongsTo(Field field) {
@@ -58,10 +56,6 @@ record BeanShape(
                 unwritten.stream()
                         .filter(field ->
                                 PayloadClasses.isReadable(field) || hasSetter(type, field) || hasParameter(field))
-                        .toList(),
-                computed.stream()
-                        .filter(one -> !one.settable() && unwritten.stream().anyMatch(f -> f.getType() == one.type()))
-                        .map(Property::jsonName)
                         .toList(),
                 !computed.isEmpty());
     }

@@ -101,12 +101,7 @@ final class Jackson3LostFieldsModule extends SimpleModule {
                         JsonIgnoreProperties.class,
                         JsonIncludeProperties.class)
                 .anyMatch(accessor::hasAnnotation);
-        return new BeanShape.Property(
-                property.getInternalName(),
-                property.getName(),
-                accessor.getRawType(),
-                property.couldDeserialize(),
-                customized);
+        return new BeanShape.Property(property.getInternalName(), property.couldDeserialize(), customized);
     }
 
     /** Writes {@code {}} even if the mapper fails on empty beans. */

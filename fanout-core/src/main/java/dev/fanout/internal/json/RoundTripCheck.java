@@ -3,10 +3,6 @@ package dev.fanout.internal.json;
 
 import dev.fanout.CodecException;
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
-import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.Type;
-import java.lang.reflect.WildcardType;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -25,16 +21,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Refuses a payload whose values show a loss that its classes only suggest. A class cannot tell a cache from content, so
  * this check encodes and decodes each suspect object and compares the copy. Records and beans whose fields all have
- * properties are never copied. Thread-safe.
+ * properties are never copied. A payload whose JSON is complete is never refused, even if its own class cannot read it
+ * back: a sink or another program may be its only reader. Thread-safe.
  */
 final class RoundTripCheck {
 
     private final Function<Object, String> encoder;
     private final BiFunction<String, Class<?>, @Nullable Object> decoder;
     private final Map<Class<?>, BeanShape> shapes = new ConcurrentHashMap<>();
-
-    /** The pairs of declared class and subclass that Jackson has read back as the subclass. */
-    private final Set<List<Class<?>>> polymorphic = ConcurrentHashMap.newKeySet();
 
     /** A decoded object, with the JSON properties of the original and its own. */
     private record Copy(Object value, Map<?, ?> before, Map<?, ?> after) {}
@@ -51,10 +45,10 @@ final class RoundTripCheck {
 
     /** Checks a payload and the objects in it. MUST follow encoding it, which registers its classes. */
     void check(@Nullable Object payload) {
-        visit(payload, Object.class, Collections.newSetFromMap(new IdentityHashMap<>(4)));
+        visit(payload, Collections.newSetFromMap(new IdentityHashMap<>(4)));
     }
 
-    private void visit(@Nullable Object value, Type declared, Set<Object> visited) {
+    private void visit(@Nullable Object value, Set<Object> visited) {
         if (value == null) {
             return;
         }
@@ -62,46 +56,22 @@ final class RoundTripCheck {
         if (shape == null) {
             Collection<?> elements = elements(value);
             if (!elements.isEmpty() && visited.add(value)) {
-                Type elementType = elementType(declared);
-                elements.forEach(element -> visit(element, elementType, visited));
+                elements.forEach(element -> visit(element, visited));
             }
             return;
         }
-        checkSubclass(value, shape, rawClass(declared));
         if (visited.add(value)) {
             checkFields(value, shape);
             for (Field field : shape.written()) {
                 if (!field.getType().isPrimitive()) {
-                    visit(read(field, value), field.getGenericType(), visited);
+                    visit(read(field, value), visited);
                 }
             }
         }
     }
 
-    private void checkSubclass(Object value, BeanShape shape, Class<?> declared) {
-        if (declared == shape.type()
-                || declared == Object.class
-                || Modifier.isAbstract(declared.getModifiers())
-                || shape.written().stream().allMatch(f -> f.getDeclaringClass().isAssignableFrom(declared))
-                || polymorphic.contains(List.of(declared, shape.type()))) {
-            return;
-        }
-        Copy copy = copy(value, declared);
-        if (copy == null) {
-            return;
-        }
-        if (copy.value().getClass() == shape.type()) {
-            polymorphic.add(List.of(declared, shape.type()));
-        } else if (copy.before().entrySet().stream()
-                .anyMatch(entry -> entry.getValue() != null && !copy.after().containsKey(entry.getKey()))) {
-            throw refusal("Jackson would read a " + shape.type().getName() + " back as its declared type "
-                    + declared.getName() + ", without the fields of the subclass. Declare the subclass, or add"
-                    + " @JsonTypeInfo");
-        }
-    }
-
     private void checkFields(Object value, BeanShape shape) {
-        if (shape.unwrittenInputs().isEmpty() && shape.readOnly().isEmpty()) {
+        if (shape.unwrittenInputs().isEmpty()) {
             return;
         }
         Copy copy = copy(value, shape.type());
@@ -118,15 +88,6 @@ final class RoundTripCheck {
         }
         if (!lost.isEmpty()) {
             throw refusal(PayloadClasses.leftOut(shape.type(), lost));
-        }
-        for (String name : shape.readOnly()) {
-            if (copy != null
-                    && !isEmpty(copy.before().get(name))
-                    && isEmpty(copy.after().get(name))) {
-                throw refusal("Jackson would not read back the property '" + name + "' of "
-                        + shape.type().getName() + ". Give its field the getter's name, or add a setter or"
-                        + " @JsonProperty to the field");
-            }
         }
     }
 
@@ -174,20 +135,6 @@ final class RoundTripCheck {
             return map.values();
         }
         return value instanceof Collection<?> collection ? collection : List.of();
-    }
-
-    private static Type elementType(Type container) {
-        if (container instanceof ParameterizedType generic) {
-            Type[] arguments = generic.getActualTypeArguments();
-            Type last = arguments.length == 0 ? Object.class : arguments[arguments.length - 1];
-            return last instanceof WildcardType wildcard ? wildcard.getUpperBounds()[0] : last;
-        }
-        return container instanceof Class<?> type && type.isArray() ? type.getComponentType() : Object.class;
-    }
-
-    private static Class<?> rawClass(Type type) {
-        Type raw = type instanceof ParameterizedType generic ? generic.getRawType() : type;
-        return raw instanceof Class<?> known ? known : Object.class;
     }
 
     private static @Nullable Object read(Field field, Object owner) {

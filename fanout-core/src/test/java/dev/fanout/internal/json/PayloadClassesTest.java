@@ -270,16 +270,13 @@ class PayloadClassesTest {
     }
 
     @Test
-    void refusesWhatIsWrittenButNotReadBack() {
+    void writesCompleteJsonThatOnlyAnotherProgramCanRead() {
         OtherName renamed = new OtherName();
-        renamed.q = "secret";
+        renamed.q = "five";
         for (Codec codec : List.of(new Jackson2Codec(), new Jackson3Codec())) {
-            assertThatThrownBy(() -> codec.encode(renamed))
-                    .hasMessageContainingAll("'quantity'", "setter")
-                    .hasMessageNotContaining("secret");
+            assertThat(codec.encode(renamed)).contains("five");
             for (Object payload : List.of(new Pet(new Dog()), new Kennel(Map.of("a", List.of(new Dog()))))) {
-                assertThatThrownBy(() -> codec.encode(payload))
-                        .hasMessageContainingAll("$Dog", "$Animal", "@JsonTypeInfo");
+                assertThat(codec.encode(payload)).contains("volume");
             }
         }
     }
