@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -153,6 +154,26 @@ public interface Inspector {
      * @param event the event, upcast as in {@link Fanout#history(EntityRef)}
      */
     record Published(int partition, long position, Instant at, Event event) {}
+
+    /**
+     * The disk use of one of the store's tables.
+     *
+     * @param table the table's name
+     * @param bytes its size, including indexes and free space
+     * @param bytesPerDay its growth over about the last day, which can be negative. It is extrapolated during the first
+     *     day, and empty until a node has run for about two minutes
+     */
+    record TableSize(String table, long bytes, OptionalLong bytesPerDay) {}
+
+    /**
+     * Reads the sizes of the store's tables, without scanning them.
+     *
+     * @return the tables, largest first; empty for a store without tables
+     * @throws FanoutException if a table is locked exclusively, as during {@code VACUUM FULL}
+     */
+    default List<TableSize> tableSizes() {
+        return List.of();
+    }
 
     /** {@return the stored streams, children and nodes} */
     Topology topology();

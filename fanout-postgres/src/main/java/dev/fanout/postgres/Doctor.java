@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres;
 
+import dev.fanout.Inspector.TableSize;
+import dev.fanout.postgres.internal.doctor.DiskReport;
 import dev.fanout.postgres.internal.doctor.Examination;
 import dev.fanout.postgres.internal.doctor.Limits;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import javax.sql.DataSource;
 
 /**
@@ -114,6 +117,30 @@ public final class Doctor {
      */
     public List<Finding> examine() {
         return Examination.run(dataSource, schema, new Limits(longTransaction, retentionUsed, bloatBytes, timeout));
+    }
+
+    /**
+     * Reads the size and growth of the store's tables, without scanning them.
+     *
+     * @return the tables, and advice if the history dominates them
+     * @throws dev.fanout.FanoutException if the database is unreachable, or the schema is absent, older or locked
+     */
+    public DiskUse diskUse() {
+        return DiskReport.read(dataSource, schema, timeout);
+    }
+
+    /**
+     * The disk use of a store. A large history is no fault, so the advice is not a {@link Finding}.
+     *
+     * @param tables the tables, largest first
+     * @param suggestion advice to set a history policy, if the history takes at least half of the space and 8 MiB
+     */
+    public record DiskUse(List<TableSize> tables, Optional<String> suggestion) {
+
+        /** Copies the list. */
+        public DiskUse {
+            tables = List.copyOf(tables);
+        }
     }
 
     private static void requireRange(String name, Duration value, Duration most) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.micrometer;
 
+import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
 import io.micrometer.core.instrument.Counter;
 import java.util.HashSet;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,7 @@ final class EngineMeters {
 
     private final StatusPoller poller;
     private final MeterGroup group;
+    private final TableMeters tables;
     private final Map<LeaseChange, Counter> leaseChanges;
     private final Map<Integer, LaneMeters> lanes = new ConcurrentHashMap<>();
     private final Map<String, ChildMeters> children = new ConcurrentHashMap<>();
@@ -36,7 +39,8 @@ final class EngineMeters {
     private volatile boolean listenDown;
     private volatile List<Status.Problem> problems = List.of();
 
-    EngineMeters(StatusPoller poller, MeterGroup group) {
+    EngineMeters(StatusPoller poller, MeterGroup group, Supplier<List<TableSize>> tableSizes) {
+        this.tables = new TableMeters(tableSizes, group, poller::isFresh);
         this.poller = poller;
         this.group = group;
         leaseChanges =
@@ -58,7 +62,10 @@ final class EngineMeters {
     }
 
     void start() {
-        poller.start(this::update);
+        poller.start(status -> {
+            tables.refresh();
+            update(status);
+        });
     }
 
     void close() {
@@ -67,6 +74,7 @@ final class EngineMeters {
             closed = true;
             lanes.values().forEach(LaneMeters::remove);
             children.values().forEach(ChildMeters::remove);
+            tables.remove();
             group.remove();
         }
     }

@@ -77,7 +77,10 @@ public final class FanoutMetrics implements AutoCloseable {
             throw new IllegalStateException("these metrics are already bound: use one FanoutMetrics per engine,"
                     + " and a CompositeMeterRegistry for several registries");
         }
-        meters = new EngineMeters(new StatusPoller(fanout::status, refreshInterval), new MeterGroup(registry, tags));
+        meters = new EngineMeters(
+                new StatusPoller(fanout::status, refreshInterval),
+                new MeterGroup(registry, tags),
+                () -> fanout.inspect().tableSizes());
         listener.recordTo(meters);
         meters.start();
     }

@@ -112,6 +112,7 @@ class FanoutMetricsTest {
         awaitValue("fanout_parked_events{child=\"view\"}", 1);
         awaitValue("fanout_delivery_latency_seconds_count{child=\"view\"}", 3);
         awaitValue("fanout_published_events_total", 5);
+        assertThat(value("fanout_table_size_bytes{table=\"event\"}")).isPositive();
         assertThat(value("fanout_lease_changes_total{change=\"taken\"}")).isGreaterThanOrEqualTo(2);
         assertThat(registry.get("fanout.delivery.latency").timer().max(TimeUnit.SECONDS))
                 .isPositive()

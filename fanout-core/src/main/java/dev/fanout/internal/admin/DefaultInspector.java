@@ -13,6 +13,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.internal.TableSizes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -62,6 +63,11 @@ public final class DefaultInspector implements Inspector {
                         .map(DefaultInspector::node)
                         .sorted(Comparator.comparing(Node::name))
                         .toList());
+    }
+
+    @Override
+    public List<TableSize> tableSizes() {
+        return engine.requireOpen().distances() instanceof TableSizes sizes ? sizes.tableSizes() : List.of();
     }
 
     private static Stream stream(Layout.Stream stored) {

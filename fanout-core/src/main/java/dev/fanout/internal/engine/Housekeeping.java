@@ -46,6 +46,7 @@ final class Housekeeping<T> {
     private final LateStartMonitor lateStartMonitor;
     private final WorkerRunner historyRetention;
     private final WorkerRunner rebuildRequests;
+    private final TableSizeSampler tableSizeSampler;
     private final RetryScheduleWorker retryScheduleWorker;
     private final WorkerRunner scheduledRetries;
     private Optional<Duration> shortestRetryInterval = Optional.empty();
@@ -64,6 +65,7 @@ final class Housekeeping<T> {
                 new HistoryRetentionWorker(() -> retentionLease, node.store(), config.settings(), node.leaseGuard()));
         this.retryScheduleWorker = new RetryScheduleWorker(node.store(), childRegistry, node.layout());
         this.scheduledRetries = node.runner(retryScheduleWorker);
+        this.tableSizeSampler = new TableSizeSampler(node.store());
         this.rebuildRequests =
                 node.runner(new RebuildRequestWorker(new RebuildPlanner<>(node.store(), config, childRegistry)));
     }
@@ -129,6 +131,7 @@ final class Housekeeping<T> {
             return;
         }
         restoreDetector.sweep();
+        tableSizeSampler.sampleIfDue();
         Swept swept = node.store().attachments().sweep(SWEEP_BATCH_SIZE);
         if (swept.rows() > 0) {
             LOG.info("swept rows={} that no longer belonged to any attachment", swept.rows());

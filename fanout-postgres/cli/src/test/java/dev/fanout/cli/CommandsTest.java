@@ -511,7 +511,8 @@ class CommandsTest {
 
         run("migrate --schema other").exits(0);
         run("validate --schema other").exits(0);
-        assertThat(run("doctor").exits(0).out()).startsWith("OK");
+        assertThat(run("doctor").exits(0).out()).startsWith("OK").containsPattern("\nevent +\\d+ KiB");
+        assertThat(run("doctor --json").exits(0).out()).contains("\"bytesPerDay\"");
     }
 
     @Test

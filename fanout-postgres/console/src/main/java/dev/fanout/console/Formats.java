@@ -79,4 +79,13 @@ final class Formats {
         }
         return html.toString();
     }
+
+    static String bytes(long bytes) {
+        if (Math.abs(bytes) < 1L << 20) {
+            return bytes / 1024 + " KiB";
+        }
+        return Math.abs(bytes) < 1L << 30
+                ? String.format(Locale.ROOT, "%.1f MiB", bytes / 0x1p20)
+                : String.format(Locale.ROOT, "%.1f GiB", bytes / 0x1p30);
+    }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.console;
 
+import dev.fanout.FanoutException;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
 import java.util.ArrayList;
@@ -75,6 +76,7 @@ final class OverviewPage {
                         Formats.count(snapshot.topology().streams().size(), "stream", "streams") + ", "
                                 + Formats.count(children.size(), "child", "children"))
                 .withList("rows", rows);
+        addTableSizes(model);
         return new Page("overview", problems.isEmpty() ? "Overview" : "(" + problems.size() + ") Overview", 2, model);
     }
 
@@ -137,5 +139,35 @@ final class OverviewPage {
                     .with("owners", child.owners()));
             child.child().target().ifPresent(target -> addStream(target, depth + 2));
         }
+    }
+
+    private void addTableSizes(Model model) {
+        List<Inspector.TableSize> sizes = tableSizes();
+        model.with(
+                        "diskTotal",
+                        Formats.bytes(sizes.stream()
+                                .mapToLong(Inspector.TableSize::bytes)
+                                .sum()))
+                .withList("tables", sizes.stream().map(OverviewPage::tableRow).toList());
+    }
+
+    /** A locked table must not hide the rest of the page. */
+    private List<Inspector.TableSize> tableSizes() {
+        try {
+            return exchange.fanout().inspect().tableSizes();
+        } catch (FanoutException unreadable) {
+            return List.of();
+        }
+    }
+
+    private static Model tableRow(Inspector.TableSize size) {
+        return new Model()
+                .with("table", size.table())
+                .with("bytes", Formats.bytes(size.bytes()))
+                .with(
+                        "growth",
+                        size.bytesPerDay().isPresent()
+                                ? Formats.bytes(size.bytesPerDay().getAsLong())
+                                : "–");
     }
 }

@@ -144,6 +144,11 @@ class ConsoleTest {
     }
 
     @Test
+    void the_overview_shows_table_sizes() {
+        assertThat(reader.page("/")).containsPattern(">event</th><td[^>]*>\\d+ KiB<");
+    }
+
+    @Test
     void requeues_one_group_and_then_all() throws Exception {
         park("groups", "mapping failed", 3);
         park("groups", "price missing", 2);

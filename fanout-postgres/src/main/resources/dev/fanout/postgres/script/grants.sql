@@ -22,7 +22,7 @@ grant ${roles}_appender to ${roles}_runner;
 grant usage on schema ${schema} to ${roles}_reader;
 grant select on ${schema}.lag, ${schema}.divergence, ${schema}.audit, ${schema}.blockers, ${schema}.progress, ${schema}.backlog
    to ${roles}_reader;
-grant select on ${schema}.problem to ${roles}_reader;
+grant select on ${schema}.problem, ${schema}.size_sample to ${roles}_reader;
 grant execute on function ${schema}.span to ${roles}_reader;
 
 -- An appender appends events and finds entities. The first runner to start stores the streams and children.
@@ -54,6 +54,7 @@ grant select, insert, update on ${schema}.erasure, ${schema}.erasure_counter to 
 grant select, insert on ${schema}.erased_type, ${schema}.child_filter to ${roles}_runner;
 grant select, insert, delete on ${schema}.queue_receipt to ${roles}_runner;
 grant select on ${schema}.queue_receipt_gap to ${roles}_runner;
+grant insert, delete on ${schema}.size_sample to ${roles}_runner;
 grant select, insert on ${schema}.incarnation to ${roles}_runner;
 grant select, insert, update, delete on ${schema}.failure to ${roles}_runner;
 grant select, insert, update, delete on ${schema}.node, ${schema}.lease to ${roles}_runner;

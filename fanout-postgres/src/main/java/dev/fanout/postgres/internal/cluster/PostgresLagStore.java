@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
+import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
@@ -14,6 +15,7 @@ import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Distances;
 import dev.fanout.spi.internal.RebuildProblems;
+import dev.fanout.spi.internal.TableSizes;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -24,9 +26,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Reads lag and status from the public monitoring views, and stores the latest failures and reported problems. */
-public final class PostgresLagStore implements Distances {
+public final class PostgresLagStore implements Distances, TableSizes {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -195,6 +198,36 @@ public final class PostgresLagStore implements Distances {
                         .add(storeContext.idleTimeout())
                         .addCause(kind)
                         .addCause(subject);
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public List<TableSize> tableSizes() {
+        return connectionRunner.autocommit("reading the table sizes", connection -> {
+            String sql = statements.chain("cluster/limit-lock-wait", "cluster/read-table-sizes");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                return MultiResults.of(statement).skip(1).all(PostgresLagStore::tableSize);
+            }
+        });
+    }
+
+    /** Maps a row of read-table-sizes.sql. */
+    public static TableSize tableSize(ResultSet row) throws SQLException {
+        return new TableSize(
+                row.getString(1),
+                row.getLong(2),
+                row.getObject(3) == null ? OptionalLong.empty() : OptionalLong.of(row.getLong(3)));
+    }
+
+    @Override
+    public void sampleTableSizes() {
+        connectionRunner.autocommit("sampling the table sizes", connection -> {
+            // Runs between a node's lease passes, which must not wait for a synchronous standby.
+            String sql =
+                    statements.chain("cluster/limit-lock-wait", "queue/commit-locally", "cluster/sample-table-sizes");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 return statement.execute();
             }
         });

@@ -49,6 +49,7 @@ record Migration(String version, String script, int checksum) {
         "V18__erasure_recipients.sql",
         "V19__scheduled_retries.sql",
         "V20__required_version.sql",
+        "V21__table_sizes.sql",
     };
 
     static List<Migration> all() {

@@ -1,4 +1,4 @@
--- Bounds how long the statements of this transaction wait for a lock. A stalled owner may hold a lease row's lock (its fence).
+-- Limits lock waits for the rest of the transaction: a table's size cannot be read during VACUUM FULL or a migration.
 -- Parameters: none
 -- Reads: nothing · Locks: nothing
-set local lock_timeout = '250ms'
+select pg_catalog.set_config('lock_timeout', '200ms', true)
