@@ -5,10 +5,11 @@ import java.util.List;
 
 /**
  * One page of an entity's history, as of one moment. The history holds every version from {@code oldestVersion} to
- * {@code latestVersion}.
+ * {@code latestVersion}, unless a {@link HistoryPolicy} has removed some of them.
  *
- * @param events the events of this page, in version order and without gaps
- * @param oldestVersion the oldest version that is still stored; 0 if nothing was ever appended to the entity
+ * @param events the events of this page, in version order
+ * @param oldestVersion the oldest version that is still stored; 0 if nothing was ever appended to the entity, and
+ *     {@code latestVersion + 1} if all its events were removed
  * @param latestVersion the entity's current version; 0 if nothing was ever appended to it
  * @see Fanout#history(EntityRef, long, int)
  */

@@ -148,4 +148,28 @@ public interface Rebuilds<T> {
      * @throws IllegalArgumentException if the age is negative
      */
     long pruneHistory(Duration olderThan, boolean forced);
+
+    /**
+     * Reads the history policy that is stored for a stream.
+     *
+     * @param stream the stream's name
+     * @return the policy, or empty if none was ever set: the stream then keeps all events, or follows its parent
+     * @throws IllegalArgumentException if the database has no such stream
+     */
+    default Optional<HistoryPolicy> historyPolicy(String stream) {
+        throw new UnsupportedOperationException("this implementation has no history policies");
+    }
+
+    /**
+     * Stores a stream's history policy. It applies to existing events too, within about a minute. A process that
+     * {@linkplain StreamSpec#history(HistoryPolicy) declares} another policy replaces it when it is next built.
+     *
+     * @param stream the stream's name
+     * @param policy the policy
+     * @throws IllegalArgumentException if the database has no such stream, or if a window is shorter than {@link
+     *     Settings#retentionFloor()}
+     */
+    default void setHistoryPolicy(String stream, HistoryPolicy policy) {
+        throw new UnsupportedOperationException("this implementation has no history policies");
+    }
 }

@@ -9,11 +9,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Declares a stream: its entity types, partitions, lane and retention. Immutable.
+ * Declares a stream: its entity types, partitions, lane, retention and history policy. Immutable.
  *
  * <p>The declaration is stored at the first start and is then fixed, because two processes that disagree could put one
  * entity in two partitions. A process with a different declaration fails to start, and the error shows both values.
- * Only the retention can change: a declared retention replaces the stored one.
+ * The retention and the history policy can change: a declared value replaces the stored one.
  *
  * @param name the stream's name
  * @param entityTypes the entity types whose appends go to this stream unless they name their own streams; may be empty
@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param lane the outbox shard for this stream's events, 0 to 7; each lane has its own relay
  * @param retention how long published records are kept; null for the stored value or, if there is none, {@link
  *     Settings#streamRetention()}
+ * @param history which events stay in the history; null for the stored policy or, if there is none, {@link
+ *     HistoryPolicy#all()}
  */
 public record StreamSpec(
         String name,
@@ -29,7 +31,8 @@ public record StreamSpec(
         int partitions,
         Partitioner partitioner,
         int lane,
-        @Nullable Duration retention) {
+        @Nullable Duration retention,
+        @Nullable HistoryPolicy history) {
 
     /**
      * Maps an entity to a partition. It uses only tenant, type and id, so all events of an entity go to one partition.
@@ -105,6 +108,26 @@ public record StreamSpec(
         }
     }
 
+    /**
+     * Creates a declaration without a history policy.
+     *
+     * @param name the stream's name
+     * @param entityTypes the entity types whose appends go to this stream
+     * @param partitions the number of partitions
+     * @param partitioner the function that maps an entity to a partition
+     * @param lane the outbox shard
+     * @param retention how long published records are kept, or null
+     */
+    public StreamSpec(
+            String name,
+            Set<String> entityTypes,
+            int partitions,
+            Partitioner partitioner,
+            int lane,
+            @Nullable Duration retention) {
+        this(name, entityTypes, partitions, partitioner, lane, retention, null);
+    }
+
     private static void checkRetention(String name, Duration retention) {
         if (retention.isNegative() || retention.isZero() || retention.compareTo(LONGEST_RETENTION) > 0) {
             throw new IllegalArgumentException("stream " + name + ": retention " + retention
@@ -136,7 +159,7 @@ public record StreamSpec(
         for (String type : Objects.requireNonNull(types, "types")) {
             all.add(Names.checkPrintable("entity type", type));
         }
-        return new StreamSpec(name, all, partitions, partitioner, lane, retention);
+        return new StreamSpec(name, all, partitions, partitioner, lane, retention, history);
     }
 
     /**
@@ -148,7 +171,7 @@ public record StreamSpec(
      * @throws IllegalArgumentException if the number is out of range
      */
     public StreamSpec partitions(int count) {
-        return new StreamSpec(name, entityTypes, count, partitioner, lane, retention);
+        return new StreamSpec(name, entityTypes, count, partitioner, lane, retention, history);
     }
 
     /**
@@ -158,7 +181,7 @@ public record StreamSpec(
      * @return the declaration
      */
     public StreamSpec partitioner(Partitioner how) {
-        return new StreamSpec(name, entityTypes, partitions, how, lane, retention);
+        return new StreamSpec(name, entityTypes, partitions, how, lane, retention, history);
     }
 
     /**
@@ -171,13 +194,14 @@ public record StreamSpec(
      * @throws IllegalArgumentException if the number is out of range
      */
     public StreamSpec lane(int number) {
-        return new StreamSpec(name, entityTypes, partitions, partitioner, number, retention);
+        return new StreamSpec(name, entityTypes, partitions, partitioner, number, retention, history);
     }
 
     /**
      * Sets how long published records are kept for children that fall behind. It must be at least an hour more than the
      * longest delay of the stream's children. A child that falls further behind loses the removed records, and fanout
-     * counts them. The events stay in the history. Use {@link #LONGEST_RETENTION} to keep records indefinitely.
+     * counts them. The events stay in the history, as far as its {@linkplain #history(HistoryPolicy) policy} keeps
+     * them. Use {@link #LONGEST_RETENTION} to keep records indefinitely.
      *
      * @param time the retention, at least {@link Settings#retentionFloor()}; that minimum is checked when the engine is
      *     built
@@ -186,6 +210,19 @@ public record StreamSpec(
      */
     public StreamSpec retention(Duration time) {
         return new StreamSpec(
-                name, entityTypes, partitions, partitioner, lane, Objects.requireNonNull(time, "retention"));
+                name, entityTypes, partitions, partitioner, lane, Objects.requireNonNull(time, "retention"), history);
+    }
+
+    /**
+     * Sets which of the stream's events stay in the history once the log no longer holds them. The policy also applies
+     * to existing events, and removed events cannot be recovered. A child stream without a policy follows its parent.
+     *
+     * @param policy the policy; a window must be at least {@link Settings#retentionFloor()}, which is checked when the
+     *     engine is built
+     * @return the declaration
+     */
+    public StreamSpec history(HistoryPolicy policy) {
+        return new StreamSpec(
+                name, entityTypes, partitions, partitioner, lane, retention, Objects.requireNonNull(policy, "policy"));
     }
 }

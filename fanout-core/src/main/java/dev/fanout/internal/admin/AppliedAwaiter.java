@@ -202,7 +202,8 @@ public final class AppliedAwaiter<T> {
                         upstreamChain,
                         engine.engineConfig().upcasters(),
                         appended,
-                        engine.engineConfig().settings().handlerTimeout());
+                        engine.engineConfig().settings().handlerTimeout(),
+                        engine.engineConfig().streams().stream().anyMatch(stream -> stream.history() != null));
                 appliedProbe = known;
             }
             Optional<Applied> answer = known.query(layout);

@@ -3,6 +3,8 @@ package dev.fanout.internal.admin;
 
 import dev.fanout.Append;
 import dev.fanout.Baseline;
+import dev.fanout.FanoutException;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.Progress;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
@@ -11,14 +13,17 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.rebuild.RebuildPlanner;
+import dev.fanout.internal.retention.HistoryRules;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.RebuildRequests;
 import dev.fanout.spi.RebuildRequests.Answer;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.HistoryPolicies;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -188,6 +193,39 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
             throw new IllegalArgumentException("history older than " + olderThan + "; use zero or more");
         }
         return new HistoryPruning(engine.requireOpen()).run(olderThan, forced);
+    }
+
+    @Override
+    public Optional<HistoryPolicy> historyPolicy(String stream) {
+        return Optional.ofNullable(policies().policies().get(streamNumber(stream)));
+    }
+
+    @Override
+    public void setHistoryPolicy(String stream, HistoryPolicy policy) {
+        int number = streamNumber(stream);
+        HistoryRules.refusal(
+                        stream,
+                        Objects.requireNonNull(policy, "policy"),
+                        engine.engineConfig().settings())
+                .ifPresent(reason -> {
+                    throw new IllegalArgumentException(reason);
+                });
+        policies().setPolicy(number, policy);
+    }
+
+    private HistoryPolicies policies() {
+        return HistoryPolicies.of(engine.requireOpen())
+                .orElseThrow(() -> new UnsupportedOperationException("this store has no history policies"));
+    }
+
+    private int streamNumber(String stream) {
+        Objects.requireNonNull(stream, "stream");
+        Layout layout = engine.requireOpen().leases().survey().layout();
+        return layout.stream(stream)
+                .orElseThrow(() -> new IllegalArgumentException("there is no stream '" + FanoutException.oneLine(stream)
+                        + "'; streams: "
+                        + layout.streams().stream().map(Layout.Stream::name).toList()))
+                .no();
     }
 
     private History known(String child) {

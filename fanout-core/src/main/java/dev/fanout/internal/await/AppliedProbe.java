@@ -5,6 +5,7 @@ import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.HistoryPage;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.UpstreamChain;
@@ -13,6 +14,7 @@ import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.HistoryPolicies;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -32,9 +34,22 @@ public final class AppliedProbe {
     private final long first;
     private Appended.Id awaited;
     private boolean passes;
+    private int queriesUntilPruningCheck;
 
+    /**
+     * Creates a probe.
+     *
+     * @param declaresPolicy whether this process declares a history policy. Otherwise only the third query checks whether
+     *     the event was pruned, which spares an ordinary wait a round trip
+     */
     public AppliedProbe(
-            Store<?> store, UpstreamChain upstreamChain, Upcasters upcasters, Appended appended, Duration timeout) {
+            Store<?> store,
+            UpstreamChain upstreamChain,
+            Upcasters upcasters,
+            Appended appended,
+            Duration timeout,
+            boolean declaresPolicy) {
+        this.queriesUntilPruningCheck = declaresPolicy ? 1 : 3;
         this.store = store;
         this.upstreamChain = upstreamChain;
         this.upcasters = upcasters;
@@ -62,11 +77,24 @@ public final class AppliedProbe {
         if (hasReached(gate)) {
             return Optional.of(isAwaitedEvent() ? Applied.APPLIED : Applied.FILTERED);
         }
+        if (--queriesUntilPruningCheck == 0 && isPruned()) {
+            return Optional.of(upstreamChain.filters().isEmpty() ? Applied.APPLIED : Applied.FILTERED);
+        }
 
         return layout.attachment(upstreamChain.links().get(0).child())
                 .flatMap(layout::filling)
                 .filter(this::isBackfilling)
                 .map(rebuild -> Applied.REBUILDING);
+    }
+
+    /** A pruned event has left all logs, and a history window removes its gates too, so no outcome would ever follow. */
+    private boolean isPruned() {
+        if (HistoryPolicies.of(store).isEmpty()) {
+            return false;
+        }
+        HistoryPage page = store.history().readEntity(entity, awaited.version() - 1, 1, 1);
+        return page.latestVersion() >= awaited.version()
+                && page.events().stream().noneMatch(event -> event.version() == awaited.version());
     }
 
     private boolean hasReached(Optional<Gate> gate) {

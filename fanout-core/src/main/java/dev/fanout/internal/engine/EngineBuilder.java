@@ -7,6 +7,7 @@ import dev.fanout.DeliveryContext;
 import dev.fanout.Event;
 import dev.fanout.FanoutInterceptor;
 import dev.fanout.FanoutListener;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.LagLimits;
 import dev.fanout.Payload;
 import dev.fanout.Settings;
@@ -16,6 +17,7 @@ import dev.fanout.Upcaster;
 import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.log.MemoryBudget;
+import dev.fanout.internal.retention.HistoryRules;
 import dev.fanout.internal.runtime.ExceptionSafeCompositeListener;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.topology.ChildValidator;
@@ -196,6 +198,12 @@ public final class EngineBuilder<T> {
                             + (declared == null ? " (Settings.streamRetention)" : "") + ", less than "
                             + settings.retentionFloor()
                             + " (Settings.retentionFloor): children that are restarted would lose records; keep them for longer");
+        }
+        HistoryPolicy history = stream.history();
+        if (history != null) {
+            HistoryRules.refusal(stream.name(), history, settings).ifPresent(reason -> {
+                throw new StartRefusedException(reason);
+            });
         }
     }
 

@@ -44,6 +44,7 @@ final class Housekeeping<T> {
     private final DeclarationDriftMonitor declarationDriftMonitor;
     private final UnownedChildMonitor unownedChildMonitor;
     private final LateStartMonitor lateStartMonitor;
+    private final HistoryRetentionWorker historyWorker;
     private final WorkerRunner historyRetention;
     private final WorkerRunner rebuildRequests;
     private final TableSizeSampler tableSizeSampler;
@@ -61,18 +62,19 @@ final class Housekeeping<T> {
         this.declarationDriftMonitor = new DeclarationDriftMonitor(childRegistry.names());
         this.unownedChildMonitor = new UnownedChildMonitor(config.settings().leaseLength(), config.listener());
         this.lateStartMonitor = new LateStartMonitor(node.store(), config.settings());
-        this.historyRetention = node.runner(
-                new HistoryRetentionWorker(() -> retentionLease, node.store(), config.settings(), node.leaseGuard()));
         this.retryScheduleWorker = new RetryScheduleWorker(node.store(), childRegistry, node.layout());
         this.scheduledRetries = node.runner(retryScheduleWorker);
         this.tableSizeSampler = new TableSizeSampler(node.store());
+        this.historyWorker =
+                new HistoryRetentionWorker(() -> retentionLease, node.store(), config.settings(), node.leaseGuard());
+        this.historyRetention = node.runner(historyWorker);
         this.rebuildRequests =
                 node.runner(new RebuildRequestWorker(new RebuildPlanner<>(node.store(), config, childRegistry)));
     }
 
     WorkerRunner beginRetention(Lease lease) {
         retentionLease = lease;
-        if (!node.config().settings().historyRetention().isZero()) {
+        if (historyWorker.isNeeded()) {
             historyRetention.signal();
         }
         return node.runner(new RetentionWorker(

@@ -72,11 +72,14 @@ public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
      */
     private boolean hasCompleteHistory(ChildSpec<T> child) {
         Layout layout = store.leases().survey().layout();
+        if (layout.attachment(child.name()).isEmpty()) {
+            return false;
+        }
+        UpstreamChain chain = UpstreamChain.to(child, engineConfig, childRegistry, layout);
         return layout.attachment(child.name())
-                .filter(attached -> UpstreamChain.to(child, engineConfig, childRegistry, layout)
-                        .unknown()
-                        .isEmpty())
-                .filter(attached -> !store.history().pruned().containsKey(UpstreamChain.rootStream(layout, attached)))
+                .filter(attached -> chain.unknown().isEmpty())
+                .filter(attached ->
+                        HistoryGaps.find(store, layout, child.name(), chain).isEmpty())
                 .filter(attached ->
                         Upstream.roots(attached, store.attachments().all()).size() == 1)
                 .isPresent();

@@ -22,7 +22,6 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.ProjectionAdapter;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Upstream;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -63,14 +62,10 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
                             + " data, which doubles counters and repeats emails");
         }
         UpstreamChain upstreamChain = UpstreamChain.requireComplete(spec, engineConfig, childRegistry, layout);
-        Instant pruned = layout.stream(upstreamChain.root())
-                .map(root -> store.history().pruned().get(root.no()))
-                .orElse(null);
-        if (pruned != null && !how.contains(Option.INCOMPLETE)) {
-            throw refused(
-                    spec,
-                    "events before " + pruned
-                            + " were pruned from its history; pass INCOMPLETE to rebuild without them");
+        if (!how.contains(Option.INCOMPLETE)) {
+            HistoryGaps.find(store, layout, child, upstreamChain).ifPresent(gap -> {
+                throw refused(spec, gap + "; pass INCOMPLETE to rebuild without them");
+            });
         }
         boolean hadOthers = layout.attachment(child)
                 .filter(attached ->

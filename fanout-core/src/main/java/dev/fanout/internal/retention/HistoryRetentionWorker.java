@@ -11,6 +11,7 @@ import dev.fanout.spi.History.Expired;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.HistoryPolicies;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -19,25 +20,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prunes events that are older than {@link Settings#historyRetention()} while this node owns the retention lease. It
+ * Prunes the history while this node owns the retention lease: by the streams' policies ({@link HistoryPolicyPruner}),
+ * and events that are older than {@link Settings#historyRetention()}. It
  * runs separately from {@link RetentionWorker}, so a slow batch does not delay log retention.
  *
- * <p>The worker scans the history in insertion order, one batch per step, and remembers its position. A later pass
+ * <p>For that setting, the worker scans the history in insertion order, one batch per step, and remembers its position. A later pass
  * therefore examines only the events that have expired since. An event that the scan had to keep can become removable,
- * for example when its entity gets a newer event. The scan restarts for such events: after ten pauses for each full
- * batch that it has examined, or after a day if that is sooner, and at once when a stream's last projection is
- * detached.
+ * for example when its entity gets a newer event. The scan restarts for such events by a {@link ScanSchedule}, and at
+ * once when a stream's last projection is detached.
  *
- * <p>A batch reads the whole log, so its duration grows with the log. The worker waits for a multiple of that duration,
+ * <p>The worker waits for a multiple of a step's duration,
  * which limits its share of one connection to a half during a pass and to about 5% between passes.
  */
 public final class HistoryRetentionWorker implements Worker {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(HistoryRetentionWorker.class);
     private static final int BATCH_SIZE = 10_000;
-    private static final int PAUSES_PER_FULL_BATCH = 10;
     private static final int PAUSE_TO_BATCH_RATIO = 20;
-    private static final Duration LONGEST_SCAN = Duration.ofDays(1);
 
     private final Supplier<@Nullable Lease> ownedLease;
     private final Store<?> store;
@@ -45,13 +44,13 @@ public final class HistoryRetentionWorker implements Worker {
     private final LeaseGuard leaseGuard;
     private final Platform platform;
     private final Duration pause;
+    private final ScanSchedule schedule;
+    private final @Nullable HistoryPolicyPruner policyPruner;
     private final ClockJumpDetector clock = new ClockJumpDetector();
     private final Set<String> reportedChildren = new HashSet<>();
 
     private Set<Integer> neededStreams = Set.of();
     private long position;
-    private long fullBatches;
-    private long scanStartedAt;
     private long removedInPass;
     private boolean inPass;
 
@@ -68,6 +67,15 @@ public final class HistoryRetentionWorker implements Worker {
         this.leaseGuard = leaseGuard;
         this.platform = store.platform();
         this.pause = settings.reconcileInterval().multipliedBy(60);
+        this.schedule = new ScanSchedule(platform, pause);
+        this.policyPruner = HistoryPolicies.of(store)
+                .map(policies -> new HistoryPolicyPruner(store, policies, pause))
+                .orElse(null);
+    }
+
+    /** Returns whether the worker may have work. Any process can set a policy at any time. */
+    public boolean isNeeded() {
+        return policyPruner != null || !settings.historyRetention().isZero();
     }
 
     @Override
@@ -89,27 +97,30 @@ public final class HistoryRetentionWorker implements Worker {
         if (clock.observe(now, started) != ClockJumpDetector.Verdict.STEADY) {
             return NextStep.after(pause); // RetentionWorker reports a jump
         }
+        boolean more;
         try {
-            prune(lease, now.minus(settings.historyRetention()));
+            if (!settings.historyRetention().isZero()) {
+                prune(lease, now.minus(settings.historyRetention()));
+            }
+            more = (policyPruner != null && policyPruner.step(lease, now)) || inPass;
         } catch (FencedException stale) {
             return NextStep.after(pause); // RetentionWorker gives up the lease
         }
         Duration took = Duration.ofNanos(platform.nanoTime() - started);
         Duration rest = took.multipliedBy(PAUSE_TO_BATCH_RATIO);
-        return NextStep.after(inPass ? took : rest.compareTo(pause) > 0 ? rest : pause);
+        return NextStep.after(more ? took : rest.compareTo(pause) > 0 ? rest : pause);
     }
 
     private void prune(Lease lease, Instant before) {
         HistoryDependents dependents = HistoryDependents.read(store);
         Set<Integer> needed = dependents.streams();
-        if (!needed.containsAll(neededStreams) || (!inPass && isRestartDue())) {
+        if (!needed.containsAll(neededStreams) || (!inPass && schedule.isRestartDue())) {
             position = 0;
-            fullBatches = 0;
         }
         neededStreams = needed;
         Expired batch = store.history().expire(lease, before, needed, position, BATCH_SIZE);
         if (position == 0) {
-            scanStartedAt = platform.nanoTime();
+            schedule.restart();
         }
         examined(batch);
         report(dependents, batch);
@@ -122,14 +133,10 @@ public final class HistoryRetentionWorker implements Worker {
     private void examined(Expired batch) {
         position = batch.last();
         inPass = batch.more();
-        fullBatches += inPass ? 1 : 0;
+        if (inPass) {
+            schedule.countFullBatch();
+        }
         removedInPass += batch.events();
-    }
-
-    private boolean isRestartDue() {
-        Duration age = Duration.ofNanos(platform.nanoTime() - scanStartedAt);
-        return age.compareTo(LONGEST_SCAN) >= 0
-                || age.compareTo(pause.multipliedBy(fullBatches * PAUSES_PER_FULL_BATCH)) >= 0;
     }
 
     /** Warns once for each child that prevents pruning, for as long as the child stays attached. */

@@ -26,6 +26,7 @@ import picocli.CommandLine.Option;
             TraceCommand.class,
             TailCommand.class,
             RepartitionCommand.class,
+            HistoryPolicyCommand.class,
             EraseCommand.class,
             RestoredCommand.class,
             SchemaCommands.Migrate.class,

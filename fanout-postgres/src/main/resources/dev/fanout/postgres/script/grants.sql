@@ -53,6 +53,8 @@ grant update on ${schema}.event to ${roles}_runner; -- to erase
 grant select, insert, update on ${schema}.erasure, ${schema}.erasure_counter to ${roles}_runner;
 grant select, insert on ${schema}.erased_type, ${schema}.child_filter to ${roles}_runner;
 grant select, insert, delete on ${schema}.queue_receipt to ${roles}_runner;
+grant select, insert, delete on ${schema}.log_chunk to ${roles}_runner;
+grant select, insert, update on ${schema}.expired_type to ${roles}_runner;
 grant select on ${schema}.queue_receipt_gap to ${roles}_runner;
 grant insert, delete on ${schema}.size_sample to ${roles}_runner;
 grant select, insert on ${schema}.incarnation to ${roles}_runner;

@@ -101,6 +101,10 @@ final class CursorTable {
                 + undoLog.removeIf(gates, gateKey -> ended.test(gateKey.attachment()));
     }
 
+    void removeGate(Layout.Attachment attachment, long entity, long version) {
+        change(attachment, entity, versions -> versions.remove(version));
+    }
+
     private void change(Layout.Attachment attachment, long entity, Consumer<SortedSet<Long>> change) {
         GateKey gateKey = new GateKey(attachment.no(), entity);
         SortedSet<Long> versions = new TreeSet<>(gates.getOrDefault(gateKey, Collections.emptySortedSet()));

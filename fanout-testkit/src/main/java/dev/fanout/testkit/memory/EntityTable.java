@@ -130,6 +130,15 @@ final class EntityTable {
         undoLog.removeIf(keys, key -> key.entity().equals(event.entity()) && isOf(event, key));
     }
 
+    /** Returns the last version of the append whose idempotency key is stored with an event, or 0. */
+    long lastVersionOfKey(EventRow event) {
+        return keys.entrySet().stream()
+                .filter(key -> key.getKey().entity().equals(event.entity()) && isOf(event, key.getKey()))
+                .mapToLong(key -> event.version() + key.getValue().events().size() - 1)
+                .max()
+                .orElse(0);
+    }
+
     private boolean isOf(EventRow event, IdempotencyKey key) {
         Result.Repeated append = keys.get(key);
         return append != null && append.events().get(0).version() == event.version();
@@ -208,7 +217,7 @@ final class EntityTable {
         }
         return new HistoryPage(
                 page,
-                versions.isEmpty() ? 0 : versions.firstKey(),
+                versions.isEmpty() ? row(entity).map(row -> row.version() + 1).orElse(0L) : versions.firstKey(),
                 row(entity).map(EntityRow::version).orElse(0L));
     }
 

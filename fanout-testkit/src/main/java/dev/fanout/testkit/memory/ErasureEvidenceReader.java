@@ -37,6 +37,7 @@ final class ErasureEvidenceReader {
         boolean unrecorded = needsRebuild(child)
                 || hasDiscarded(child)
                 || isOlder
+                || database.erasures.hasExpired(entity)
                 || database.rebuilds.running().stream()
                         .anyMatch(rebuild -> rebuild.attachment() == child.no()
                                 ? layout.attachment(rebuild.child())
@@ -60,7 +61,15 @@ final class ErasureEvidenceReader {
                 .filter(instance -> database.queues.hasReceived(instance, entity)
                         || database.queues.blocks.find(instance, entity).isPresent())
                 .collect(Collectors.toSet());
-        return new OfQueue(received, Set.of(), types(entity, erasure));
+        String tenant = erasure.tenant();
+        Set<Long> unrecorded = database.queues
+                .instances(queue)
+                .filter(instance -> database.erasures.hasExpired(entity)
+                        && !instance.removed()
+                        && instance.spec().tenant().equals(tenant))
+                .map(QueueTable.InstanceRow::no)
+                .collect(Collectors.toSet());
+        return new OfQueue(received, unrecorded, types(entity, erasure));
     }
 
     private List<Attachment> below(Attachment parent) {

@@ -18,6 +18,7 @@ final class ErasureTable {
 
     private final Map<Long, ErasureRow> rows = new HashMap<>();
     private final Map<String, Set<String>> types = new HashMap<>();
+    private final Map<Long, Boolean> expired = new HashMap<>();
     private final AtomicReference<Long> count = new AtomicReference<>(0L);
     private final AtomicReference<Instant> clearedAt = new AtomicReference<>(Instant.MIN);
     private final UndoLog undoLog;
@@ -47,6 +48,15 @@ final class ErasureTable {
     /** Returns the types of the events that were erased from entities of a type. */
     Set<String> types(String entityType) {
         return types.getOrDefault(entityType, Set.of());
+    }
+
+    /** Records that a history window has removed an entity's gates or queue receipts. */
+    void markExpired(long entityNo) {
+        undoLog.put(expired, entityNo, true);
+    }
+
+    boolean hasExpired(long entityNo) {
+        return expired.containsKey(entityNo);
     }
 
     long count() {

@@ -2,6 +2,7 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.ChildSpec.Kind;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
@@ -39,6 +40,7 @@ final class LayoutTable {
 
     private final Map<String, Stream> streams = new TreeMap<>();
     private final Map<String, Stored> children = new TreeMap<>();
+    private final Map<Integer, HistoryPolicy> historyPolicies = new TreeMap<>();
     private final Map<Integer, Boolean> missed = new TreeMap<>();
     /** The sealed partition set that an attachment reads, by attachment number. */
     private final Map<Integer, Integer> barriers = new TreeMap<>();
@@ -169,6 +171,18 @@ final class LayoutTable {
         Stream stream =
                 new Stream(no, spec.name(), entityTypes, spec.partitions(), spec.lane(), spec.partitioner(), retention);
         undoLog.put(streams, spec.name(), known == null ? stream : withSets(stream, known.setSizes()));
+        HistoryPolicy policy = spec.history();
+        if (policy != null) {
+            setHistoryPolicy(no, policy);
+        }
+    }
+
+    Map<Integer, HistoryPolicy> historyPolicies() {
+        return Map.copyOf(historyPolicies);
+    }
+
+    void setHistoryPolicy(int stream, HistoryPolicy policy) {
+        undoLog.put(historyPolicies, stream, policy);
     }
 
     private void check(Stream stored, StreamSpec declared) {
@@ -468,6 +482,7 @@ final class LayoutTable {
                 .filter(attachment -> readsFrom(attachment, stream))
                 .forEach(attachment -> undoLog.remove(children, attachment.child()));
         undoLog.remove(streams, stream.name());
+        undoLog.remove(historyPolicies, stream.no());
     }
 
     private static boolean readsFrom(Attachment attachment, Stream stream) {

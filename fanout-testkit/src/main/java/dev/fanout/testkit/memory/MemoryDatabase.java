@@ -189,6 +189,17 @@ public final class MemoryDatabase {
         return lowest;
     }
 
+    /** Returns the events that are parked, queued, retained for their tenant or last in a partition. */
+    Stream<EventRow> needed() {
+        return Stream.of(
+                        log.ofTenants(),
+                        parked.events(),
+                        queues.blocks.events(),
+                        claims.unsettled().flatMap(item -> entities.event(item.entityNo(), item.version()).stream()),
+                        log.lastEvents(this::mayBeRead))
+                .flatMap(events -> events);
+    }
+
     /** Returns false for a partition that has ended and that every attached child has passed. */
     private boolean mayBeRead(StreamPartition at) {
         Layout now = layout.layout();

@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Implements {@link History}, including rebuilds, in memory. */
-final class MemoryHistory implements History {
+final class MemoryHistory extends MemoryHistoryPolicies implements History {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -39,6 +39,7 @@ final class MemoryHistory implements History {
     private final RebuildCursors rebuildCursors;
 
     MemoryHistory(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
+        super(database, nodeConnection);
         this.database = database;
         this.nodeConnection = nodeConnection;
         this.storeConfig = storeConfig;

@@ -339,4 +339,8 @@ final class QueueTable {
         DeliveryKey any = new DeliveryKey(instance, entityNo, 0);
         return receipts.containsKey(any) || !isNewer(any);
     }
+
+    void removeReceipts(long entityNo) {
+        undoLog.removeIf(receipts, receipt -> receipt.entityNo() == entityNo);
+    }
 }

@@ -37,7 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Reads the event history, one page per statement, and stores the progress of rebuilds. */
-public final class PostgresHistoryAndRebuilds implements History {
+public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies implements History {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -46,6 +46,7 @@ public final class PostgresHistoryAndRebuilds implements History {
     private final RebuildTransitions transitions;
 
     public PostgresHistoryAndRebuilds(StoreContext storeContext) {
+        super(storeContext);
         this.storeContext = storeContext;
         this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();

@@ -50,6 +50,7 @@ record Migration(String version, String script, int checksum) {
         "V19__scheduled_retries.sql",
         "V20__required_version.sql",
         "V21__table_sizes.sql",
+        "V22__history_policies.sql",
     };
 
     static List<Migration> all() {

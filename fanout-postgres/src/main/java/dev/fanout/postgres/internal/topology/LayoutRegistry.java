@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.topology;
 
+import dev.fanout.HistoryPolicy;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
@@ -21,7 +22,9 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -61,7 +64,13 @@ public final class LayoutRegistry {
         }
     }
 
-    private record StoredLayout(List<Layout.Stream> streams, List<StoredChild> children) {
+    private record StoredLayout(
+            List<Layout.Stream> streams, List<StoredChild> children, Map<String, String> historyPolicies) {
+
+        boolean hasHistoryPolicy(StreamSpec declared) {
+            HistoryPolicy policy = declared.history();
+            return policy == null || policy.toString().equals(historyPolicies.get(declared.name()));
+        }
 
         boolean hasStream(StreamSpec declared) {
             return streams.stream().anyMatch(s -> s.name().equals(declared.name()));
@@ -124,6 +133,7 @@ public final class LayoutRegistry {
 
         boolean hasAll(Declaration declaration) {
             return declaration.streams().stream().allMatch(this::hasRetention)
+                    && declaration.streams().stream().allMatch(this::hasHistoryPolicy)
                     && declaration.streams().stream().allMatch(this::hasEntityTypes)
                     && declaration.children().stream().noneMatch(this::changesKind)
                     && declaration.children().stream().allMatch(this::hasFilter);
@@ -193,6 +203,7 @@ public final class LayoutRegistry {
         Layout layout = after.layout();
         layout.checkNumberOfChildren();
         checkRetentions(layout);
+        setHistoryPolicies(connection, after, declaration);
         return layout;
     }
 
@@ -252,11 +263,13 @@ public final class LayoutRegistry {
         }
     }
 
-    /** Returns the streams whose retention, entity types or projection kinds will change. */
+    /** Returns the streams whose retention, history policy, entity types or projection kinds will change. */
     private static List<String> streamsToLock(StoredLayout before, Declaration declaration) {
         return Stream.concat(
                         declaration.streams().stream()
-                                .filter(declared -> !before.hasRetention(declared) || !before.hasEntityTypes(declared))
+                                .filter(declared -> !before.hasRetention(declared)
+                                        || !before.hasHistoryPolicy(declared)
+                                        || !before.hasEntityTypes(declared))
                                 .map(StreamSpec::name),
                         declaration.children().stream()
                                 .filter(before::changesKind)
@@ -361,6 +374,24 @@ public final class LayoutRegistry {
         }
     }
 
+    /** Replaces stored history policies with the declared ones. */
+    private void setHistoryPolicies(Connection connection, StoredLayout stored, Declaration declaration)
+            throws SQLException {
+        for (StreamSpec stream : declaration.streams()) {
+            if (!stored.hasHistoryPolicy(stream)) {
+                try (PreparedStatement set =
+                        connection.prepareStatement(statements.get("topology/set-history-policy"))) {
+                    Parameters.of(set)
+                            .add(String.valueOf(stream.history()))
+                            .add(stored.layout().stream(stream.name())
+                                    .orElseThrow()
+                                    .no());
+                    set.executeUpdate();
+                }
+            }
+        }
+    }
+
     private static void checkRetentions(Layout layout) {
         for (Layout.Attachment child : layout.attachments()) {
             Layout.Stream stream = layout.stream(child.stream()).orElseThrow();
@@ -427,10 +458,7 @@ public final class LayoutRegistry {
     /** Reads attachments before streams, so that the result contains the stream of every attachment. */
     private StoredLayout read(Connection connection) throws SQLException {
         List<StoredChild> children = readChildren(connection);
-        return new StoredLayout(readStreams(connection), children);
-    }
-
-    private List<Layout.Stream> readStreams(Connection connection) throws SQLException {
+        Map<String, String> historyPolicies = new HashMap<>();
         List<Layout.Stream> streams = new ArrayList<>();
         try (PreparedStatement read = connection.prepareStatement(statements.get("topology/read-streams"));
                 ResultSet row = read.executeQuery()) {
@@ -446,9 +474,11 @@ public final class LayoutRegistry {
                         Duration.of(row.getLong("retention"), ChronoUnit.MICROS));
                 Integer[] sealed = (Integer[]) row.getArray("sealed_sets").getArray();
                 streams.add(PartitionSets.withSealed(stream, List.of(sealed)));
+                Optional.ofNullable(row.getString("history"))
+                        .ifPresent(policy -> historyPolicies.put(stream.name(), policy));
             }
         }
-        return streams;
+        return new StoredLayout(streams, children, historyPolicies);
     }
 
     private List<StoredChild> readChildren(Connection connection) throws SQLException {

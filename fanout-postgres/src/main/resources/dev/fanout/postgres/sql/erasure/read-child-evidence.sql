@@ -5,6 +5,7 @@
 --   earlier attachment with another filter may have received it.
 -- Reads: attachment, stream, rebuild, child_filter (small); cursor, one probe per partition; erasure, entity and erased_type by primary
 --   key; gate and parked_entity, one probe per entity and attachment · Locks: nothing
+-- A history window removes gates, so an entity with expired events may have been received without a record.
 -- The children below count because a rebuild gives them events from the history, which did not pass through this child.
 with recursive child as materialized (
     select a.no, a.child, a.stream, a.target, a.attached_at, a.last_entity, a.needs_rebuild, a.declared
@@ -33,7 +34,7 @@ select r.entity_no, array(select t.event_type from ${schema}.erased_type t where
        exists (select from pg_catalog.unnest(f.subtree) a (no)
                 where exists (select from ${schema}.gate g where g.attachment = a.no and g.entity_no = r.entity_no offset 0)
                    or exists (select from ${schema}.parked_entity p where p.attachment = a.no and p.entity_no = r.entity_no offset 0)),
-       f.has_gaps or r.entity_no <= f.last_entity
+       f.has_gaps or r.entity_no <= f.last_entity or ${schema}.expired_streams(r.entity_no, e.type) <> '{}'
            or exists (select from ${schema}.gate g where g.attachment = f.serving[1] and g.entity_no = r.entity_no offset 0),
        f.attached_at < r.erased_at, f.had_other_filter and r.entity_no <= f.last_entity
   from facts f

@@ -5,7 +5,8 @@
 -- Reads: entity by (tenant, type, id); event by a range of (entity, version); incarnation · Locks: nothing
 select 0::bigint as position, 0::bigint as committed_at, 0::bigint as tenant_seq,
        ${include:event-columns true},
-       coalesce((select o.version from ${schema}.event o where o.entity_no = t.no order by o.version limit 1), 0) as oldest_version,
+       coalesce((select o.version from ${schema}.event o where o.entity_no = t.no order by o.version limit 1),
+                t.latest_version + 1) as oldest_version,
        t.latest_version,
        (select i.no from ${schema}.incarnation i order by i.no desc limit 1) as incarnation
   from (select k.no, k.tenant, k.type as entity_type, k.id as entity_id, k.version as latest_version from ${schema}.entity k) t

@@ -83,20 +83,23 @@ public record FanoutProperties(
         @DefaultValue Lag lag) {
 
     /**
-     * A stream. Only its retention can change after the first start.
+     * A stream. Its retention and history policy can change after the first start.
      *
      * @param entities Entity types whose events the stream carries.
      * @param partitions Number of partitions, from 1 to 1024.
      * @param partitioner Whether events are partitioned by entity or by tenant.
      * @param lane Outbox lane, from 0 to 7. Each lane has its own relay.
      * @param retention Time for which published events stay available. By default fanout.stream-retention.
+     * @param history Events that stay in the history: all, latest, or a window such as 7d. By default the stored
+     *     policy, or all.
      */
     public record Stream(
             @DefaultValue List<String> entities,
             @DefaultValue("1") int partitions,
             @DefaultValue("entity") Partitioner partitioner,
             @DefaultValue("0") int lane,
-            @Nullable Duration retention) {}
+            @Nullable Duration retention,
+            @Nullable String history) {}
 
     /**
      * Thresholds that classify a lag.

@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal;
 
 import dev.fanout.FanoutBuilder;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.LagLimits;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
@@ -94,6 +95,7 @@ public final class PropertyMapping {
                 .set(key + ".partitioner", from.partitioner(), StreamSpec::partitioner)
                 .set(key + ".lane", from.lane(), StreamSpec::lane)
                 .set(key + ".retention", from.retention(), StreamSpec::retention)
+                .set(key + ".history", from.history(), (to, policy) -> to.history(HistoryPolicy.parse(policy)))
                 .get();
     }
 

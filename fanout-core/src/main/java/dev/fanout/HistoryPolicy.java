@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout;
+
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which of a stream's events stay in the history. Immutable.
+ *
+ * <p>An event in several streams follows the most demanding policy. Under every policy, an event stays while a log holds
+ * it, and while it is pending, parked or queued. An entity's row stays for good, so its versions never restart.
+ *
+ * @see StreamSpec#history(HistoryPolicy)
+ */
+public final class HistoryPolicy {
+
+    private static final HistoryPolicy ALL = new HistoryPolicy(false, null);
+    private static final HistoryPolicy LATEST = new HistoryPolicy(true, null);
+    private static final Pattern AMOUNT = Pattern.compile("(\\d{1,13})(ms|s|m|h|d)");
+
+    private final boolean latest;
+    private final @Nullable Duration window;
+
+    private HistoryPolicy(boolean latest, @Nullable Duration window) {
+        this.latest = latest;
+        this.window = window;
+    }
+
+    /** {@return the default policy, which keeps every event} */
+    public static HistoryPolicy all() {
+        return ALL;
+    }
+
+    /**
+     * Keeps each entity's newest event, as Kafka's log compaction does. A rebuild is complete if each event carries its
+     * entity's full state.
+     *
+     * @return the policy
+     */
+    public static HistoryPolicy latest() {
+        return LATEST;
+    }
+
+    /**
+     * Keeps nothing older than a given age, not even an entity's last event. A rebuild then requires {@link
+     * Rebuilds.Option#INCOMPLETE}. If the stream's {@linkplain StreamSpec#retention(Duration) retention} is longer, the
+     * events stay that long.
+     *
+     * @param age the age, at least {@link Settings#retentionFloor()}; that minimum is checked when the policy is used
+     * @return the policy
+     * @throws IllegalArgumentException if the age is less than a millisecond or exceeds {@link
+     *     StreamSpec#LONGEST_RETENTION}
+     */
+    public static HistoryPolicy window(Duration age) {
+        if (Objects.requireNonNull(age, "age").compareTo(Duration.ofMillis(1)) < 0
+                || age.compareTo(StreamSpec.LONGEST_RETENTION) > 0) {
+            throw new IllegalArgumentException("history window " + age + "; use at least a millisecond and at most "
+                    + StreamSpec.LONGEST_RETENTION.toDays() + " days");
+        }
+        return new HistoryPolicy(false, age.truncatedTo(ChronoUnit.MILLIS));
+    }
+
+    /** {@return the age at which events are removed; empty unless this policy is a window} */
+    public Optional<Duration> window() {
+        return Optional.ofNullable(window);
+    }
+
+    /**
+     * Parses a policy, ignoring case.
+     *
+     * @param text {@code all}, {@code latest}, or a window such as {@code 7d}, {@code 12h}, {@code 90m} or {@code P7D}
+     * @return the policy
+     * @throws IllegalArgumentException if the text is none of these
+     */
+    public static HistoryPolicy parse(String text) {
+        String word = Objects.requireNonNull(text, "text").strip().toLowerCase(Locale.ROOT);
+        try {
+            return switch (word) {
+                case "all" -> ALL;
+                case "latest" -> LATEST;
+                default -> window(duration(word));
+            };
+        } catch (DateTimeException invalid) {
+            throw new IllegalArgumentException(
+                    "'" + FanoutException.oneLine(text)
+                            + "' is not a history policy; use all, latest, or a window with its unit, such as 7d or 12h",
+                    invalid);
+        }
+    }
+
+    private static Duration duration(String word) {
+        Matcher parts = AMOUNT.matcher(word);
+        if (!parts.matches()) {
+            return Duration.parse(word);
+        }
+        long amount = Long.parseLong(parts.group(1));
+        return switch (parts.group(2)) {
+            case "ms" -> Duration.ofMillis(amount);
+            case "s" -> Duration.ofSeconds(amount);
+            case "m" -> Duration.ofMinutes(amount);
+            case "h" -> Duration.ofHours(amount);
+            default -> Duration.ofDays(amount);
+        };
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof HistoryPolicy policy
+                && latest == policy.latest
+                && Objects.equals(window, policy.window);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(latest, window);
+    }
+
+    /** Returns the text that {@link #parse} reads. This is also the stored form. */
+    @Override
+    public String toString() {
+        if (window == null) {
+            return latest ? "latest" : "all";
+        }
+        long millis = window.toMillis();
+        if (millis % 86_400_000 == 0) {
+            return window.toDays() + "d";
+        }
+        if (millis % 3_600_000 == 0) {
+            return window.toHours() + "h";
+        }
+        if (millis % 60_000 == 0) {
+            return window.toMinutes() + "m";
+        }
+        return millis % 1_000 == 0 ? window.toSeconds() + "s" : millis + "ms";
+    }
+}

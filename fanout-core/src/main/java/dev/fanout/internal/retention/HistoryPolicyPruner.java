@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.retention;
+
+import dev.fanout.Status;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.HistoryPolicies;
+import dev.fanout.spi.internal.HistoryPolicies.Batch;
+import dev.fanout.spi.internal.HistoryPolicies.Routes;
+import dev.fanout.spi.internal.HistoryPolicies.Rule;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Applies the streams' history policies, in steps of one batch per {@linkplain HistoryPolicies route}.
+ *
+ * <p>One scan runs to the end of the history and finds the routes. Each route then has a scan of its own, which waits at
+ * its first event that is too young or still in a log. A route with a long retention therefore delays no other. A scan
+ * passes the events that it must keep, such as parked ones, and finds them again when the {@link ScanSchedule} restarts it.
+ */
+final class HistoryPolicyPruner {
+
+    private static final int BATCH_SIZE = 5_000;
+    private static final String HELD = "history_held";
+
+    /** A rebuild holds the history routinely, so only a lasting hold is a problem. */
+    private static final int PAUSES_BEFORE_REPORT = 60;
+
+    private final Store<?> store;
+    private final HistoryPolicies policies;
+    private final Duration pause;
+    private final ScanSchedule schedule;
+    private final Map<List<Integer>, Long> positions = new LinkedHashMap<>();
+    private final Set<List<Integer>> waiting = new HashSet<>();
+    private final Set<String> holders = new HashSet<>();
+    private final Map<String, Long> heldSince = new HashMap<>();
+
+    private HistoryRules rules = new HistoryRules(Map.of());
+    private long searched;
+    private boolean inPass;
+
+    HistoryPolicyPruner(Store<?> store, HistoryPolicies policies, Duration pause) {
+        this.store = store;
+        this.policies = policies;
+        this.pause = pause;
+        this.schedule = new ScanSchedule(store.platform(), pause);
+    }
+
+    /** Takes one step, and returns whether the pass continues. */
+    boolean step(Lease lease, Instant now) {
+        HistoryRules current = HistoryRules.read(store);
+        if (!current.equals(rules) || (!inPass && schedule.isRestartDue())) {
+            rules = current;
+            positions.clear();
+            waiting.clear();
+            searched = 0;
+            schedule.restart();
+        }
+        inPass = rules.prunes() && (policies.summarizeLogs() || scan(lease, now));
+        if (!inPass) {
+            waiting.clear();
+            reportHolders();
+        }
+        return inPass;
+    }
+
+    private boolean scan(Lease lease, Instant now) {
+        boolean searching = findRoutes();
+        return prune(lease, now) || searching;
+    }
+
+    private boolean findRoutes() {
+        Routes found = policies.routes(searched, BATCH_SIZE);
+        found.first().forEach((route, first) -> positions.putIfAbsent(route, first - 1));
+        searched = found.last();
+        if (found.more()) {
+            schedule.countFullBatch();
+        }
+        return found.more();
+    }
+
+    private boolean prune(Lease lease, Instant now) {
+        boolean more = false;
+        for (Map.Entry<List<Integer>, Long> scan : positions.entrySet()) {
+            Optional<Rule> rule = rules.rule(scan.getKey(), now);
+            if (rule.isPresent() && !waiting.contains(scan.getKey())) {
+                Batch batch = policies.prune(lease, rule.get(), now, scan.getValue(), BATCH_SIZE);
+                scan.setValue(batch.last());
+                holders.addAll(batch.heldBy());
+                more |= batch.more();
+                if (!batch.more()) {
+                    waiting.add(scan.getKey());
+                }
+            }
+        }
+        return more;
+    }
+
+    private void reportHolders() {
+        long now = store.platform().nanoTime();
+        for (String child : Set.copyOf(heldSince.keySet())) {
+            if (!holders.contains(child)) {
+                store.distances().resolve(HELD, child);
+                heldSince.remove(child);
+            }
+        }
+        for (String child : holders) {
+            Duration held = Duration.ofNanos(now - heldSince.computeIfAbsent(child, first -> now));
+            if (held.compareTo(pause.multipliedBy(PAUSES_BEFORE_REPORT)) >= 0) {
+                store.distances().report(held(child), pause.multipliedBy(PAUSES_BEFORE_REPORT));
+            }
+        }
+        holders.clear();
+    }
+
+    private static Status.Problem held(String child) {
+        return new Status.Problem(
+                HELD,
+                child,
+                Status.Severity.WARNING,
+                "the history policy removes no events that reach this child, because it is being rebuilt or is further"
+                        + " behind than its stream's retention",
+                "let the child catch up, finish or cancel its rebuild, or detach it");
+    }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.HistoryPolicy;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Store;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Stores the streams' history policies, and removes the events that they do not keep. A store's {@link
+ * dev.fanout.spi.History} may implement it. Opening the store saves the declared policies.
+ *
+ * <p>An event's <em>route</em> is the list of streams that it was appended to. All events of a route follow one rule and
+ * leave the logs in about the same order, so each route is pruned on its own.
+ */
+public interface HistoryPolicies {
+
+    /** Returns a store's policies, or empty if it does not support them. */
+    static Optional<HistoryPolicies> of(Store<?> store) {
+        return store.history() instanceof HistoryPolicies policies ? Optional.of(policies) : Optional.empty();
+    }
+
+    /** Reads the policies that were ever set, by stream number. */
+    Map<Integer, HistoryPolicy> policies();
+
+    /** Stores a stream's policy. */
+    void setPolicy(int stream, HistoryPolicy policy);
+
+    /** Returns whether the last event that a child applied is gone for any entity. May read all its gates. */
+    boolean lacksAppliedEvents(Attachment child);
+
+    /**
+     * Brings the store's summary of the logs up to date, which keeps {@link #prune} cheap. Does a bounded amount of work.
+     *
+     * @return whether more remains to be done
+     */
+    default boolean summarizeLogs() {
+        return false;
+    }
+
+    /**
+     * The routes in one batch of the history.
+     *
+     * @param first the position of each route's first event
+     * @param last the position after which the next batch starts
+     * @param more whether the batch was full
+     */
+    record Routes(Map<List<Integer>, Long> first, long last, boolean more) {}
+
+    /** Reads the routes of the events after a position, in insertion order. */
+    Routes routes(long after, int limit);
+
+    /**
+     * What the policies demand of a route's events.
+     *
+     * @param latest the streams in which each entity's newest event must stay
+     * @param windowed the other streams, whose history becomes incomplete
+     * @param before the time before which an event must have occurred; empty if no policy has a window
+     */
+    record Rule(List<Integer> route, Set<Integer> latest, Set<Integer> windowed, Optional<Instant> before) {}
+
+    /**
+     * The result of pruning one batch.
+     *
+     * @param events the number of events removed
+     * @param last the position after which the next batch starts
+     * @param more whether the batch was full and its route's events were all due
+     * @param heldBy the children that prevent pruning: they are being rebuilt, or have not read expired records
+     */
+    record Batch(long events, long last, boolean more, Set<String> heldBy) {}
+
+    /**
+     * Examines the events after a position, up to the route's first one that is too young or still in the outbox or a log.
+     * Removes the route's events of the entities found, up to the versions found:
+     *
+     * <ul>
+     *   <li>An event that is parked or queued, or the last of a partition or tenant, stays. So do the other events of an
+     *       append whose idempotency key stays.
+     *   <li>An event goes if it is superseded in the {@code latest} streams, or in all its streams if there are none. The
+     *       next event supersedes it once that has left the logs and is not parked.
+     *   <li>If there are no {@code latest} streams, an event also goes if no earlier one stays in its streams. Otherwise a
+     *       rebuild could restore a deleted entity.
+     * </ul>
+     *
+     * <p>If there are no {@code latest} streams, an event's gates go with it, and an entity's queue receipts go with its
+     * last event. {@link ErasureEvidence} then reports the entity as unrecorded.
+     *
+     * @param now the checked time of the database
+     * @throws dev.fanout.spi.FencedException if another node has acquired the lease; nothing is removed
+     */
+    Batch prune(Lease lease, Rule rule, Instant now, long after, int limit);
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import dev.fanout.HistoryPolicy;
+import dev.fanout.Inspector;
+import dev.fanout.Rebuilds;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** Shows or sets a stream's history policy. */
+@Command(name = "history-policy", description = "Show or set which of a stream's events stay in the history.")
+final class HistoryPolicyCommand implements Action {
+
+    @Parameters(index = "0", paramLabel = "STREAM", description = "The stream.")
+    String stream = "";
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "POLICY",
+            description = "all, latest, or a window such as 7d. Without it, the policy is shown.")
+    @Nullable
+    String policy;
+
+    @Mixin
+    Confirmation confirmation = new Confirmation();
+
+    @Override
+    public Exit run(Session session) {
+        Optional<HistoryPolicy> wanted = Optional.ofNullable(policy).map(HistoryPolicy::parse);
+        Duration retention = retention(session);
+        Rebuilds<?> rebuilds = session.fanout().rebuilds();
+        Optional<HistoryPolicy> before = rebuilds.historyPolicy(stream);
+        boolean changes = wanted.isPresent() && !wanted.equals(before);
+        if (changes) {
+            if (!wanted.get().equals(HistoryPolicy.all())) {
+                confirmation.require(session, effect(wanted.get()));
+            }
+            rebuilds.setHistoryPolicy(stream, wanted.get());
+            session.output().note("A process that declares another policy replaces this one when it starts.");
+        }
+        Optional<HistoryPolicy> stored = wanted.or(() -> before);
+        HistoryPolicy shown = stored.orElse(HistoryPolicy.all());
+        session.output()
+                .result(
+                        Json.object(
+                                "stream",
+                                stream,
+                                "policy",
+                                shown.toString(),
+                                "set",
+                                stored.isPresent(),
+                                "changed",
+                                changes),
+                        stored.isEmpty()
+                                ? stream + " has no history policy: it keeps all events, or follows its parent stream."
+                                : stream + " has the history policy " + shown + ". Every event stays for at least the"
+                                        + " log's retention, " + Durations.format(retention) + ".");
+        return Exit.OK;
+    }
+
+    private Duration retention(Session session) {
+        List<Inspector.Stream> streams = session.fanout().inspect().topology().streams();
+        return streams.stream()
+                .filter(stored -> stored.name().equals(stream))
+                .findFirst()
+                .orElseThrow(() -> new CommandFailure(
+                        Exit.FAILED,
+                        "there is no stream '" + stream + "'",
+                        "Streams: "
+                                + streams.stream().map(Inspector.Stream::name).toList()))
+                .retention();
+    }
+
+    private String effect(HistoryPolicy wanted) {
+        return wanted.window().isPresent()
+                ? "permanently remove the events of " + stream + " that are older than " + wanted
+                        + ", and make its rebuilds incomplete"
+                : "permanently remove the events of " + stream + " except each entity's newest";
+    }
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.rebuild;
+
+import dev.fanout.HistoryPolicy;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.FencedException;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.internal.HistoryPolicies;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Stores history policies and prunes by them, one batch per transaction. */
+class PostgresHistoryPolicies implements HistoryPolicies {
+
+    private static final int CHUNKS_PER_BATCH = 50;
+    private static final String LOCK_NOT_AVAILABLE = "55P03";
+
+    private final StoreContext context;
+    private final PooledConnectionRunner runner;
+    private final Statements sql;
+
+    PostgresHistoryPolicies(StoreContext context) {
+        this.context = context;
+        this.runner = context.connectionRunner();
+        this.sql = context.statements();
+    }
+
+    @Override
+    public Map<Integer, HistoryPolicy> policies() {
+        return runner.autocommit("reading history policies", connection -> {
+            Map<Integer, HistoryPolicy> policies = new HashMap<>();
+            try (PreparedStatement statement = connection.prepareStatement(sql.get("rebuild/read-history-policies"));
+                    ResultSet row = statement.executeQuery()) {
+                while (row.next()) {
+                    policies.put(row.getInt(1), HistoryPolicy.parse(row.getString(2)));
+                }
+            }
+            return policies;
+        });
+    }
+
+    @Override
+    public void setPolicy(int stream, HistoryPolicy policy) {
+        runner.transaction("setting a history policy", connection -> {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(sql.chain("jdbc/begin-open", "topology/set-history-policy"))) {
+                Parameters.of(statement).add(policy.toString()).add(stream);
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public boolean lacksAppliedEvents(Attachment child) {
+        return runner.withLongTimeout("comparing gates with the history", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql.get("rebuild/lacks-applied-events"))) {
+                Parameters.of(statement).add(child.no());
+                try (ResultSet row = statement.executeQuery()) {
+                    return row.next() && row.getBoolean(1);
+                }
+            }
+        });
+    }
+
+    @Override
+    public boolean summarizeLogs() {
+        return runner.longTransaction("summarizing the logs", connection -> {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(sql.chain("jdbc/begin-engine", "rebuild/summarize-log"))) {
+                Parameters.of(statement).add(context.idleTimeout()).add(CHUNKS_PER_BATCH);
+                return MultiResults.of(statement).skip(2).number() == CHUNKS_PER_BATCH;
+            }
+        });
+    }
+
+    @Override
+    public Routes routes(long after, int limit) {
+        return runner.longTransaction("reading the routes in the history", connection -> {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(sql.chain("jdbc/begin-engine", "rebuild/find-routes"))) {
+                Parameters.of(statement).add(context.idleTimeout()).add(after).add(limit);
+                ResultSet row = MultiResults.of(statement).skip(2).rows();
+                Map<List<Integer>, Long> first = new HashMap<>();
+                long last = after;
+                long events = 0;
+                while (row.next()) {
+                    first.put(List.of((Integer[]) row.getArray(1).getArray()), row.getLong(2));
+                    last = Math.max(last, row.getLong(3));
+                    events += row.getLong(4);
+                }
+                return new Routes(first, last, events == limit);
+            }
+        });
+    }
+
+    @Override
+    public Batch prune(Lease lease, Rule rule, Instant now, long after, int limit) {
+        String chain =
+                sql.chain("jdbc/begin-engine", "rebuild/begin-pruning", "rebuild/prune-by-policy", "log/assert-lease");
+        try {
+            return runner.longTransaction("pruning the history by policy", connection -> {
+                try (PreparedStatement statement = connection.prepareStatement(chain)) {
+                    Parameters.of(statement)
+                            .add(context.idleTimeout())
+                            .add(numbers(rule.route()))
+                            .add(numbers(rule.latest()))
+                            .add(numbers(rule.windowed()))
+                            .add(rule.before().isPresent())
+                            .add(EventRowMapper.micros(rule.before().orElse(now)))
+                            .add(EventRowMapper.micros(now))
+                            .add(after)
+                            .add(limit)
+                            .add(lease.resource())
+                            .add(lease.node())
+                            .add(lease.token());
+                    return batch(MultiResults.of(statement).skip(3).rows());
+                } catch (SQLException e) {
+                    if (SqlFailures.fenced(e)) {
+                        throw new FencedException(lease);
+                    }
+                    if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+                        throw new LockTimeout(e);
+                    }
+                    throw e;
+                }
+            });
+        } catch (LockTimeout busy) {
+            return new Batch(0, after, true, Set.of());
+        }
+    }
+
+    private static Batch batch(ResultSet row) throws SQLException {
+        row.next();
+        String[] holders = (String[]) row.getArray(4).getArray();
+        return new Batch(row.getLong(1), row.getLong(2), row.getBoolean(3), Set.of(holders));
+    }
+
+    private static int[] numbers(Collection<Integer> streams) {
+        return streams.stream().mapToInt(Integer::intValue).toArray();
+    }
+
+    /** Rolls back a batch that waited too long for a lock. The next step repeats the batch. */
+    private static final class LockTimeout extends RuntimeException {
+
+        private static final long serialVersionUID = 1L;
+
+        LockTimeout(SQLException cause) {
+            super(cause);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.memory;
+
+import dev.fanout.HistoryPolicy;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.internal.HistoryPolicies;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Implements {@link HistoryPolicies} in memory. */
+class MemoryHistoryPolicies implements HistoryPolicies {
+
+    private final MemoryDatabase tables;
+    private final NodeConnection connection;
+
+    MemoryHistoryPolicies(MemoryDatabase tables, NodeConnection connection) {
+        this.tables = tables;
+        this.connection = connection;
+    }
+
+    @Override
+    public Map<Integer, HistoryPolicy> policies() {
+        return connection.read(tables.layout::historyPolicies);
+    }
+
+    @Override
+    public void setPolicy(int stream, HistoryPolicy policy) {
+        connection.write(() -> {
+            tables.layout.setHistoryPolicy(stream, policy);
+            return true;
+        });
+    }
+
+    @Override
+    public boolean lacksAppliedEvents(Attachment child) {
+        return connection.read(() -> tables.cursors.gates(child, 0).entrySet().stream()
+                .anyMatch(gate ->
+                        tables.entities.event(gate.getKey(), gate.getValue()).isEmpty()));
+    }
+
+    @Override
+    public Routes routes(long after, int limit) {
+        return connection.read(() -> {
+            List<EventRow> events = tables.entities.inserted(after, limit);
+            Map<List<Integer>, Long> first = new LinkedHashMap<>();
+            events.forEach(event -> first.putIfAbsent(PolicyPruning.route(event), event.seq()));
+            return new Routes(first, Math.max(after, EventRow.last(events)), events.size() == limit);
+        });
+    }
+
+    @Override
+    public Batch prune(Lease lease, Rule rule, Instant now, long after, int limit) {
+        return connection.writeAsync(() -> {
+            tables.leases.fence(lease);
+            return new PolicyPruning(tables, rule, now).prune(after, limit);
+        });
+    }
+}
