@@ -26,7 +26,8 @@ public final class Benchmarks {
             new QueueFigure(),
             new DepthFigure(),
             new RollupFigure(),
-            new RebuildFigure());
+            new RebuildFigure(),
+            new DiskFigure());
 
     private Benchmarks() {}
 

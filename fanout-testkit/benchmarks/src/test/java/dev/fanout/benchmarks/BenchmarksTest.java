@@ -63,6 +63,9 @@ class BenchmarksTest {
                         "queue.snapshot",
                         "rollup.hot",
                         "rebuild.rate",
-                        "rebuild.memory");
+                        "rebuild.memory",
+"disk.latest.growth",
+"disk.window.entity",
+"disk.append.ratio");
     }
 }
