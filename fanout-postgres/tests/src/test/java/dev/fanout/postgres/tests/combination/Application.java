@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.combination;
 
+import dev.fanout.HistoryPolicy;
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
@@ -38,6 +39,9 @@ final class Application implements AutoCloseable {
     static final String QUEUE = "jobs";
     static final String TOTALS = "totals";
 
+    /** A stream without children. Its events show when pruning has run. */
+    static final String MARKERS = "markers";
+
     /** Retention runs every 60 reconcile intervals. The long lease keeps a busy machine from causing takeovers. */
     private static final Settings SETTINGS = Engines.BRISK
             .pollInterval(Duration.ofMillis(500))
@@ -53,6 +57,11 @@ final class Application implements AutoCloseable {
     final Rollup totals = Rollup.named(
             TOTALS, event -> Contribution.to(Primary.region(event.entity()), DerivedStore.amountOf(event)));
 
+    final HistoryPolicy history;
+
+    /** Whether the rollup was rebuilt after a history window may have removed events. */
+    boolean totalsAreIncomplete;
+
     private final DataSource dataSource;
     private final int partitions;
     private final int batchSize;
@@ -61,7 +70,8 @@ final class Application implements AutoCloseable {
     private final List<ChildSpec<Connection>> lateChildren = new ArrayList<>();
     private int release;
 
-    Application(DataSource dataSource, int partitions, int batchSize, boolean byTenant) {
+    Application(DataSource dataSource, int partitions, int batchSize, boolean byTenant, HistoryPolicy history) {
+        this.history = history;
         this.dataSource = dataSource;
         this.partitions = partitions;
         this.batchSize = batchSize;
@@ -107,8 +117,10 @@ final class Application implements AutoCloseable {
                 STREAM,
                 s -> s.entities("order", "customer")
                         .partitions(partitions)
+                        .history(history)
                         .partitioner(byTenant ? StreamSpec.Partitioner.TENANT : StreamSpec.Partitioner.ENTITY));
         builder.stream(CHILD_STREAM, s -> s.partitions(2));
+        builder.stream(MARKERS, s -> s.entities("marker").history(history));
         Filter inEurope = Filter.anyType()
                 .where(revision() == 1 ? "payload.area" : "payload.region")
                 .equalTo("eu");

@@ -46,7 +46,7 @@ final class Oracle {
             }
         });
         compareInstances(status, findings);
-        if (!needsRebuild(status, Application.TOTALS)) {
+        if (!needsRebuild(status, Application.TOTALS) && !application.totalsAreIncomplete) {
             compareTotals(findings);
         }
         return findings;

@@ -3,6 +3,10 @@ package dev.fanout.postgres.tests.combination;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.HashMap;
+import java.util.Map;
+import dev.fanout.Append;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
@@ -50,6 +54,10 @@ final class Scenario implements AutoCloseable {
 
     private static final int EXTRA_OPERATIONS = 10;
 
+    /** Consecutive seeds take these in turn. */
+    private static final List<HistoryPolicy> POLICIES =
+            List.of(HistoryPolicy.all(), HistoryPolicy.latest(), HistoryPolicy.window(Duration.ofDays(7)));
+
     /** The operations so far, for a failure's message. */
     final List<String> trace = new ArrayList<>();
 
@@ -62,15 +70,19 @@ final class Scenario implements AutoCloseable {
     /** The last write whose log record may have expired. */
     private long lastExpiredWrite;
 
+    /** The last write that a history window may have removed before each store's last rebuild. */
+    private final Map<DerivedStore, Long> prunedBeforeRebuild = new HashMap<>();
+
     Scenario(TestDatabase database, long seed) {
         this.database = database;
         this.random = new Random(new SplittableRandom(seed).nextLong());
         this.application = new Application(
-                database.pool(8), 1 + random.nextInt(3), pick(List.of(3, 16, 4_096)), random.nextInt(4) == 0);
+                database.pool(8), 1 + random.nextInt(3), pick(List.of(3, 16, 4_096)), random.nextInt(4) == 0, POLICIES.get(Math.floorMod(seed, POLICIES.size())));
         this.oracle = new Oracle(application, primary);
     }
 
     void run() throws Exception {
+        trace.add("history " + application.history);
         application.startRelease();
         List<Operation> operations = new ArrayList<>(List.of(Operation.values()));
         for (int i = 0; i < EXTRA_OPERATIONS; i++) {
@@ -188,9 +200,24 @@ final class Scenario implements AutoCloseable {
         application.finishRollout();
         try {
             fanout().rebuilds().start(child, options);
+            allowExpiredWrites(child);
             return child;
         } catch (StartRefusedException refused) {
             return "refused: " + refused.getMessage();
+        }
+    }
+
+    /** A rebuild under a window lacks the entities whose events have all expired. */
+    private void allowExpiredWrites(String child) {
+        if (application.history.window().isEmpty() || lastExpiredWrite == 0) {
+            return;
+        }
+        DerivedStore store = application.stores.get(child);
+        if (store == null) {
+            application.totalsAreIncomplete = true;
+        } else {
+            prunedBeforeRebuild.put(store, lastExpiredWrite);
+            store.completeAfter = Math.max(store.completeAfter, lastExpiredWrite);
         }
     }
 
@@ -225,8 +252,9 @@ final class Scenario implements AutoCloseable {
         }
     }
 
-    /** Makes all events and records 30 days old. Usually waits until retention has removed them. */
+    /** Makes all events and records 30 days old. Usually waits until retention and pruning have run. */
     private void expireLog() {
+        EntityRef marker = appendMarker();
         if (random.nextInt(4) != 0) {
             catchUp();
         }
@@ -239,7 +267,23 @@ final class Scenario implements AutoCloseable {
                                     "select stream from fanout.log where committed_at < now() - interval '20 days'"
                                             + " group by stream, partition having count(*) > 1")
                             .isEmpty());
+            if (!application.history.equals(HistoryPolicy.all())) {
+                await("pruning").until(() -> fanout().history(marker).isPruned());
+            }
         }
+    }
+
+    /** Publishes an entity whose first event is removed under 'latest' and under a window. */
+    private EntityRef appendMarker() {
+        EntityRef marker = new EntityRef("markers", "marker", Integer.toString(trace.size()));
+        Append append = Append.to(marker).eventJson("marker.set", "{}").eventJson("marker.set", "{}");
+        try {
+            fanout().inTransaction(tx -> fanout().append(tx, append));
+        } catch (Exception failure) {
+            throw new AssertionError(failure);
+        }
+        await("published").until(() -> database.number("select count(*) from fanout.outbox") == 0);
+        return marker;
     }
 
     private String attach(boolean fromBeginning) {
@@ -288,7 +332,8 @@ final class Scenario implements AutoCloseable {
                 open.add(rebuild(child, Rebuilds.Option.INCOMPLETE));
             } else if (application.stores.containsKey(child)
                     && fanout().rebuilds().latest(child).isPresent()) {
-                application.stores.get(child).completeAfter = 0;
+                DerivedStore store = application.stores.get(child);
+ store.completeAfter = prunedBeforeRebuild.getOrDefault(store, 0L);
             }
         }
         return open;
