@@ -3,6 +3,8 @@ package dev.fanout.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.StreamSpec;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
@@ -46,6 +48,21 @@ class HistoryTest {
             }
             // end
             assertThat(trail).extracting(Event::version).hasSize(250).isSorted().doesNotHaveDuplicates();
+        }
+    }
+
+    @Test
+    void the_policies_are_stored(TestDatabase database) {
+        // snippet: history-policy
+        StreamSpec products = StreamSpec.named("products").history(HistoryPolicy.latest());
+        StreamSpec clicks = StreamSpec.named("clicks").history(HistoryPolicy.window(Duration.ofDays(7)));
+        // end
+        try (var fanout = Fanout.builder(PostgresStore.of(database.pool(2)))
+                .stream("products", s -> products)
+                .stream("clicks", s -> clicks)
+                .build()) {
+            assertThat(fanout.rebuilds().historyPolicy("products")).contains(HistoryPolicy.latest());
+            assertThat(fanout.rebuilds().historyPolicy("clicks")).contains(HistoryPolicy.parse("7d"));
         }
     }
 }

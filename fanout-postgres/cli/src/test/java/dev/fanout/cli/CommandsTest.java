@@ -209,6 +209,18 @@ class CommandsTest {
     }
 
     @Test
+    void history_policy_is_shown_and_set() throws Exception {
+        assertThat(run("history-policy assets").exits(0).out()).contains("no history policy");
+        assertThat(run("history-policy assets 7 --yes").err()).contains("such as 7d");
+        assertThat(run("history-policy assets 7s --yes").err()).contains("time unit");
+        assertThat(run("history-policy asets").exits(4).err()).contains("assets");
+
+        run("history-policy assets 30d --yes").exits(0);
+
+        assertThat(run("history-policy assets").exits(0).out()).contains("policy 30d");
+    }
+
+    @Test
     void destructive_commands_change_nothing_unless_confirmed() throws Exception {
         app.park(A, "invalid");
         for (String line : List.of(
@@ -217,6 +229,7 @@ class CommandsTest {
                 "rebuild search",
                 "rebuild search --beside --side-effects",
                 "repartition assets 3",
+                "history-policy assets latest",
                 "erase asset a",
                 "erase --all --tenant default",
                 "restored")) {
