@@ -3,14 +3,14 @@ package dev.fanout.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.StreamSpec;
-import dev.fanout.HistoryPolicy;
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.HistoryPage;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.Settings;
+import dev.fanout.StreamSpec;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -57,9 +57,8 @@ class HistoryTest {
         StreamSpec products = StreamSpec.named("products").history(HistoryPolicy.latest());
         StreamSpec clicks = StreamSpec.named("clicks").history(HistoryPolicy.window(Duration.ofDays(7)));
         // end
-        try (var fanout = Fanout.builder(PostgresStore.of(database.pool(2)))
-                .stream("products", s -> products)
-                .stream("clicks", s -> clicks)
+        try (var fanout = Fanout.builder(PostgresStore.of(database.pool(2))).stream("products", s -> products).stream(
+                        "clicks", s -> clicks)
                 .build()) {
             assertThat(fanout.rebuilds().historyPolicy("products")).contains(HistoryPolicy.latest());
             assertThat(fanout.rebuilds().historyPolicy("clicks")).contains(HistoryPolicy.parse("7d"));

@@ -8,6 +8,7 @@ import dev.fanout.HistoryPolicy;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.benchmarks.Ways.Address;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -43,7 +44,10 @@ final class DiskFigure implements Figure {
         Duration retention = bench.form().measured();
 
         List<Sample> latest = turnOver(bench, HistoryPolicy.latest());
-        figures.add("disk.latest.growth", (double) latest.get(TURNOVERS).bytes() / latest.get(0).bytes(), "x");
+        figures.add(
+                "disk.latest.growth",
+                (double) latest.get(TURNOVERS).bytes() / latest.get(0).bytes(),
+                "x");
         figures.add("disk.latest.size", latest.get(TURNOVERS).bytes() / 1e6, "MB");
         addPace(figures, "disk.latest", latest);
 
@@ -67,9 +71,14 @@ final class DiskFigure implements Figure {
     private static void addPace(Figures figures, String prefix, List<Sample> samples) {
         Sample first = samples.get(0);
         Sample last = samples.get(TURNOVERS);
-        figures.add(prefix + ".events", (last.appended() - first.appended()) * 1e9 / (last.at() - first.at()), "events/s");
-        figures.add(prefix + ".oldest", samples.stream().mapToLong(Sample::spanMillis).max().orElseThrow() / 1e3, "s");
-        figures.remark(prefix + " kB: " + samples.stream().map(sample -> sample.bytes() / 1_000).toList());
+        figures.add(
+                prefix + ".events", (last.appended() - first.appended()) * 1e9 / (last.at() - first.at()), "events/s");
+        figures.add(
+                prefix + ".oldest",
+                samples.stream().mapToLong(Sample::spanMillis).max().orElseThrow() / 1e3,
+                "s");
+        figures.remark(prefix + " kB: "
+                + samples.stream().map(sample -> sample.bytes() / 1_000).toList());
     }
 
     /** Appends at a fixed rate: to a new entity each time under a window, and otherwise to a fixed set. */
@@ -112,7 +121,9 @@ final class DiskFigure implements Figure {
     private static Fanout<Connection> start(DataSource pool, HistoryPolicy policy, Duration retention) {
         Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(pool))
                 .settings(Settings.defaults().retentionFloor(retention).reconcileInterval(Duration.ofMillis(10)))
-                .stream("assets", stream -> stream.entities("asset").retention(retention).history(policy))
+                .stream(
+                        "assets",
+                        stream -> stream.entities("asset").retention(retention).history(policy))
                 .child("count", child -> child.of("assets").projection(event -> Outcome.applied()))
                 .build();
         fanout.start();
@@ -147,7 +158,9 @@ final class DiskFigure implements Figure {
                     fanout.committed();
                     appended.set(events);
                     if (paced) {
-                        Bench.pause(Duration.ofSeconds(events).dividedBy(EVENTS_PER_SECOND).minusNanos(System.nanoTime() - start));
+                        Bench.pause(Duration.ofSeconds(events)
+                                .dividedBy(EVENTS_PER_SECOND)
+                                .minusNanos(System.nanoTime() - start));
                     }
                 }
             } catch (SQLException e) {

@@ -64,8 +64,8 @@ class BenchmarksTest {
                         "rollup.hot",
                         "rebuild.rate",
                         "rebuild.memory",
-"disk.latest.growth",
-"disk.window.entity",
-"disk.append.ratio");
+                        "disk.latest.growth",
+                        "disk.window.entity",
+                        "disk.append.ratio");
     }
 }

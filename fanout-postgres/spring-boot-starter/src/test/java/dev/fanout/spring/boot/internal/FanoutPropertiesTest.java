@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.fanout.HistoryPolicy;
 import dev.fanout.Fanout;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.LagLimits;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
@@ -78,7 +78,7 @@ class FanoutPropertiesTest {
                 "fanout.streams[shop.all].partitioner=tenant",
                 "fanout.streams[shop.all].lane=2",
                 "fanout.streams[shop.all].retention=3d",
-"fanout.streams[shop.all].history=7d");
+                "fanout.streams[shop.all].history=7d");
 
         assertThat(properties.streams().entrySet())
                 .map(stream -> PropertyMapping.stream(stream.getKey(), stream.getValue()))
@@ -89,7 +89,8 @@ class FanoutPropertiesTest {
                                 .partitions(4)
                                 .partitioner(StreamSpec.Partitioner.TENANT)
                                 .lane(2)
-                                .retention(Duration.ofDays(3)).history(HistoryPolicy.window(Duration.ofDays(7))));
+                                .retention(Duration.ofDays(3))
+                                .history(HistoryPolicy.window(Duration.ofDays(7))));
     }
 
     @ParameterizedTest

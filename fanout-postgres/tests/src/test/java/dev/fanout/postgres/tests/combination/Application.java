@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.combination;
 
-import dev.fanout.HistoryPolicy;
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;

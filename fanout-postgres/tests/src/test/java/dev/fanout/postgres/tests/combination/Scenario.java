@@ -3,13 +3,11 @@ package dev.fanout.postgres.tests.combination;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.HashMap;
-import java.util.Map;
 import dev.fanout.Append;
-import dev.fanout.HistoryPolicy;
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
@@ -21,7 +19,9 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
@@ -77,7 +77,11 @@ final class Scenario implements AutoCloseable {
         this.database = database;
         this.random = new Random(new SplittableRandom(seed).nextLong());
         this.application = new Application(
-                database.pool(8), 1 + random.nextInt(3), pick(List.of(3, 16, 4_096)), random.nextInt(4) == 0, POLICIES.get(Math.floorMod(seed, POLICIES.size())));
+                database.pool(8),
+                1 + random.nextInt(3),
+                pick(List.of(3, 16, 4_096)),
+                random.nextInt(4) == 0,
+                POLICIES.get(Math.floorMod(seed, POLICIES.size())));
         this.oracle = new Oracle(application, primary);
     }
 
@@ -333,7 +337,7 @@ final class Scenario implements AutoCloseable {
             } else if (application.stores.containsKey(child)
                     && fanout().rebuilds().latest(child).isPresent()) {
                 DerivedStore store = application.stores.get(child);
- store.completeAfter = prunedBeforeRebuild.getOrDefault(store, 0L);
+                store.completeAfter = prunedBeforeRebuild.getOrDefault(store, 0L);
             }
         }
         return open;
