@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * for example when its entity gets a newer event. The scan restarts for such events by a {@link ScanSchedule}, and at
  * once when a stream's last projection is detached.
  *
- * <p>The worker waits for a multiple of a step's duration,
- * which limits its share of one connection to a half during a pass and to about 5% between passes.
+ * <p>The worker waits as long as each step took, which limits its share of one connection to a half during a pass. A
+ * batch for the setting reads the whole log, so the worker also limits those to about 5% between passes.
  */
 public final class HistoryRetentionWorker implements Worker {
 
@@ -98,16 +98,17 @@ public final class HistoryRetentionWorker implements Worker {
             return NextStep.after(pause); // RetentionWorker reports a jump
         }
         boolean more;
+        Duration rest;
         try {
             if (!settings.historyRetention().isZero()) {
                 prune(lease, now.minus(settings.historyRetention()));
             }
+            rest = Duration.ofNanos(platform.nanoTime() - started).multipliedBy(PAUSE_TO_BATCH_RATIO);
             more = (policyPruner != null && policyPruner.step(lease, now)) || inPass;
         } catch (FencedException stale) {
             return NextStep.after(pause); // RetentionWorker gives up the lease
         }
         Duration took = Duration.ofNanos(platform.nanoTime() - started);
-        Duration rest = took.multipliedBy(PAUSE_TO_BATCH_RATIO);
         return NextStep.after(more ? took : rest.compareTo(pause) > 0 ? rest : pause);
     }
 
