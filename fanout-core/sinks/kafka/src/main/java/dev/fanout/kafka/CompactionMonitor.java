@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.kafka;
 
+import dev.fanout.EntityRef;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import java.nio.ByteBuffer;
@@ -14,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -40,6 +42,8 @@ import org.slf4j.LoggerFactory;
  * This needs no stored state, so it also finds partitions that were added while the application was down. Adding
  * partitions moves at least half of all keys, so a small sample is enough. Without the rights to do this, or with a
  * custom partitioner, the monitor reports only an increase that this process has seen.
+ *
+ * <p>It also reports a compacted topic in which a custom key stands for several entities.
  */
 final class CompactionMonitor {
 
@@ -59,6 +63,9 @@ final class CompactionMonitor {
     private final Set<String> watched = ConcurrentHashMap.newKeySet();
     private final Set<String> due = ConcurrentHashMap.newKeySet();
     private final Map<String, Problem> problems = new ConcurrentHashMap<>();
+    private final RecentKeys recentKeys = new RecentKeys();
+    private final Set<String> withSharedKeys = ConcurrentHashMap.newKeySet();
+    private final Map<String, Problem> keyProblems = new ConcurrentHashMap<>();
     private final Semaphore wakeUps = new Semaphore(0);
 
     private @Nullable Thread thread;
@@ -96,8 +103,18 @@ final class CompactionMonitor {
         }
     }
 
+    /** Records a custom key. If another entity has it too, checks in the background whether the topic is compacted. */
+    void observeKey(String topic, byte[] key, EntityRef entity) {
+        if (!withSharedKeys.contains(topic) && recentKeys.isShared(topic, key, entity) && withSharedKeys.add(topic)) {
+            watched.add(topic);
+            due.add(topic);
+            wake();
+        }
+    }
+
     List<Problem> problems() {
-        return List.copyOf(problems.values());
+        return Stream.concat(problems.values().stream(), keyProblems.values().stream())
+                .toList();
     }
 
     synchronized void close() {
@@ -185,15 +202,33 @@ final class CompactionMonitor {
                     .getOrDefault(resource, new Config(List.of()))
                     .get(TopicConfig.CLEANUP_POLICY_CONFIG);
             if (policy == null || !String.valueOf(policy.value()).contains(TopicConfig.CLEANUP_POLICY_COMPACT)) {
+                keyProblems.remove(topic);
                 return null;
             }
+            reportSharedKeys(topic, Severity.ERROR, "");
         } catch (ExecutionException e) {
             if (!(e.getCause() instanceof AuthorizationException)) {
                 throw e;
             }
+            reportSharedKeys(
+                    topic, Severity.WARNING, " Allow the producer DescribeConfigs, so that the sink can check.");
             return grown.contains(topic) ? suspected(topic) : null;
         }
         return isAffected(topic) ? confirmed(topic) : null;
+    }
+
+    private void reportSharedKeys(String topic, Severity severity, String advice) {
+        if (withSharedKeys.contains(topic)) {
+            keyProblems.put(
+                    topic,
+                    new Problem(
+                            "kafka_key_shared",
+                            topic,
+                            severity,
+                            "Several entities have the same key in the Kafka topic " + topic
+                                    + ". Compaction keeps the records of only one of them.",
+                            "Give each entity its own key or turn compaction off, then rebuild the child." + advice));
+        }
     }
 
     private boolean isAffected(String topic) {

@@ -25,6 +25,9 @@ final class HeaderNames {
     /** Marks a value that holds the payload as a JSON string. */
     static final String QUOTED = "fanout_quoted";
 
+    /** Marks a value that the application's serializer wrote, which is not the payload's JSON. */
+    static final String SERIALIZED = "fanout_serialized";
+
     /** Names the additional header that holds the event type. */
     static final String TYPE_HEADER = "fanout_typeheader";
 

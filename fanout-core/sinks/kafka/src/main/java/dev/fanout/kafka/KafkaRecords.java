@@ -121,6 +121,12 @@ public final class KafkaRecords {
     }
 
     private static String json(Headers headers, byte @Nullable [] value, Codec codec) {
+        if (text(headers, HeaderNames.SERIALIZED) != null) {
+            throw new CodecException(
+                    "the sink's own value serializer wrote the record: read it with the matching deserializer, and use"
+                            + " KafkaRecords.entity and KafkaRecords.gateVersion for its headers",
+                    null);
+        }
         if (value == null) {
             return "null";
         }

@@ -3,6 +3,7 @@ package dev.fanout.kafka;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
@@ -13,13 +14,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.serialization.Serializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * Event#gateVersion()}. {@link KafkaRecords} restores the events.
  *
  * <p>A record that is too large parks its entity. An unreachable broker, a missing topic and refused credentials are
- * outages, which park nothing. If the topic's name has placeholders, however, a topic that is missing or refused parks
+ * outages, which park nothing. With placeholders or {@link Builder#topics}, however, a topic that is missing or refused parks
  * its entities, so that the other topics continue.
  *
  * <p>Thread-safe. Close the sink after the engine.
@@ -128,14 +133,16 @@ public final class KafkaSink implements Projection, AutoCloseable {
      * Returns the faults that do not stop delivery: one problem of the kind {@code kafka_partitions_added} for each
      * compacted topic whose keys have moved to other partitions. The sink checks a topic in the background, every
      * ten minutes and when the number of partitions changes. With placeholders, it starts at the topic's first write.
+     * A compacted topic in which a {@linkplain Builder#key(Function) custom key} is shared has the problem {@code
+     * kafka_key_shared}.
      *
      * @return the problems, with the topic as their subject
      */
     @Override
     public List<Status.Problem> storeProblems() {
-        if (!layout.hasPlaceholders()) {
-            compaction.watch(layout.topic());
-        }
+        TopicChoice choice = layout.topicChoice();
+        (choice == null ? List.of(layout.topic()) : choice.topics())
+                .stream().filter(RecordLayout::isValidTopic).forEach(compaction::watch);
         return compaction.problems();
     }
 
@@ -180,14 +187,104 @@ public final class KafkaSink implements Projection, AutoCloseable {
         private Encoding valueEncoding = Encoding.PLAIN;
         private @Nullable Boolean nullValues;
         private @Nullable String typeHeader;
+        private @Nullable TopicChoice topicChoice;
+        private @Nullable BiFunction<String, EntityRef, byte[]> customKey;
+        private @Nullable ValueFormat<?> valueFormat;
 
         private Builder(Map<String, ?> settings, String topic) {
             this.settings = new HashMap<>(Objects.requireNonNull(settings, "producerSettings"));
-            this.topic = Objects.requireNonNull(topic, "topic");
+            this.topic = checkTopic(topic);
+        }
+
+        private static String checkTopic(String topic) {
+            Objects.requireNonNull(topic, "topic");
             if (!RecordLayout.isValidTopic(RecordLayout.topicOf(topic, new EntityRef("t", "t", "1")))) {
                 throw new IllegalArgumentException("invalid topic '" + topic + "': " + RecordLayout.TOPIC_RULE
                         + ", and the placeholders are {type} and {tenant}");
             }
+            return topic;
+        }
+
+        /**
+         * Chooses a topic for each event. A tombstone goes to every topic, because each may hold records of its entity.
+         * Only the chosen topic gets a tombstone's payload. Kafka keeps no order across topics.
+         *
+         * @param function a thread-safe function that returns the builder's topic or one of the others, with its
+         *     placeholders unexpanded. Any other result parks the entity. It is not called for a tombstone without a
+         *     payload
+         * @param others the other topics. Keep a topic in this list for as long as it holds records
+         * @return this builder
+         * @throws IllegalArgumentException if there is no other topic, or Kafka does not allow a name
+         */
+        public Builder topics(Function<? super Event, String> function, String... others) {
+            if (others.length == 0) {
+                throw new IllegalArgumentException(
+                        "topics(..) got no topic: list those that the function can return, so that deletes and erasures reach them");
+            }
+            topicChoice = new TopicChoice(
+                    Stream.concat(Stream.of(topic), Stream.of(others).map(Builder::checkTopic))
+                            .toList(),
+                    Objects.requireNonNull(function, "function"));
+            return this;
+        }
+
+        /**
+         * Sets the records' key, as UTF-8 text. It depends on the entity alone, so that a tombstone has the key of the
+         * records that it deletes. Entities may share a key only in a topic that is not compacted.
+         *
+         * @param function a thread-safe function that always returns the same key for an entity, and never null
+         * @return this builder
+         */
+        public Builder key(Function<? super EntityRef, String> function) {
+            return key(function, new StringSerializer());
+        }
+
+        /**
+         * Sets the records' key and its serializer. See {@link #key(Function)}.
+         *
+         * @param <K> the type of the key
+         * @param function a thread-safe function that always returns the same key for an entity, and never null
+         * @param serializer a configured, thread-safe serializer, which the sink does not close
+         * @return this builder
+         */
+        public <K> Builder key(Function<? super EntityRef, ? extends K> function, Serializer<K> serializer) {
+            Objects.requireNonNull(function, "function");
+            Objects.requireNonNull(serializer, "serializer");
+            customKey = (name, entity) -> {
+                K key = function.apply(entity);
+                byte[] bytes = key == null ? null : serializer.serialize(name, key);
+                if (bytes == null) {
+                    throw new FanoutException("the key of " + entity
+                            + " is null, so its records would have no order: correct the key function");
+                }
+                return bytes;
+            };
+            return this;
+        }
+
+        /**
+         * Writes values with the application's serializer, such as one for Avro or Protobuf. A tombstone without a payload
+         * has a null value. If the function or the serializer throws, the event {@linkplain Outcome#failed fails}. {@link
+         * KafkaRecords#decode} refuses these records.
+         *
+         * @param <V> the type of the value
+         * @param function a thread-safe function from an event to its value, or to null for a null value. It is not called
+         *     for a tombstone without a payload
+         * @param serializer a configured, thread-safe serializer, which may add headers. The sink does not close it
+         * @param contentType the header {@code content-type}, such as {@code application/avro}
+         * @return this builder
+         * @throws IllegalArgumentException if the content type is blank
+         */
+        public <V> Builder value(
+                Function<? super Event, ? extends @Nullable V> function, Serializer<V> serializer, String contentType) {
+            if (contentType.isBlank()) {
+                throw new IllegalArgumentException("the content type is blank: use one such as application/avro");
+            }
+            valueFormat = new ValueFormat<>(
+                    Objects.requireNonNull(function, "function"),
+                    Objects.requireNonNull(serializer, "serializer"),
+                    contentType);
+            return this;
         }
 
         /**
@@ -276,7 +373,8 @@ public final class KafkaSink implements Projection, AutoCloseable {
          * Creates the sink. It connects on first use.
          *
          * @return the sink
-         * @throws IllegalArgumentException if a producer setting is invalid, or could lose or reorder records
+         * @throws IllegalArgumentException if a producer setting is invalid, or could lose or reorder records, or if
+         *     options contradict each other
          */
         public KafkaSink build() {
             return build(KafkaProducer::new);
@@ -300,7 +398,12 @@ public final class KafkaSink implements Projection, AutoCloseable {
 
         RecordLayout layout() {
             boolean nulls = nullValues == null ? valueEncoding == Encoding.PLAIN : nullValues;
-            return new RecordLayout(topic, source, debeziumKey, valueEncoding, nulls, typeHeader);
+            if (valueFormat != null && (!nulls || valueEncoding != Encoding.PLAIN)) {
+                throw new IllegalArgumentException(
+                        "value(..) writes no JSON: remove nullTombstones(false), and pass Encoding.PLAIN as the value's encoding to debezium(..)");
+            }
+            return new RecordLayout(
+                    topic, source, debeziumKey, valueEncoding, nulls, typeHeader, topicChoice, customKey, valueFormat);
         }
     }
 }

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  *       fatal state.
  * </ul>
  *
- * <p>If the topic's name has placeholders, a fault of one topic parks the entity, so that the other topics continue.
+ * <p>If the sink has several topics, a fault of one topic parks the entity, so that the other topics continue.
  */
 final class OrderedProducer {
 
@@ -94,7 +94,9 @@ final class OrderedProducer {
             Set<String> topics = new HashSet<>();
             for (Send send : sendAll(batch, deadline)) {
                 Outcome outcome = await(send, deadline);
-                outcomes.add(outcome);
+                if (send.endsEvent() || !outcome.acknowledged()) {
+                    outcomes.add(outcome);
+                }
                 if (!outcome.acknowledged()) {
                     if (outcome instanceof Outcome.Failed) {
                         // The topic may have been deleted or closed to this producer, so probe it again.
@@ -131,30 +133,53 @@ final class OrderedProducer {
         long lastStart = deadline - maxBlock(timeout).toNanos();
         List<Send> sends = new ArrayList<>(batch.size());
         for (Event event : batch) {
-            ProducerRecord<byte[], byte[]> record = layout.encode(event);
-            int size = sizeOf(record);
-            if (layout.hasPlaceholders() && !largestAccepted.containsKey(record.topic())) {
-                Outcome refusal = checkTopic(record.topic(), batch, lastStart);
-                if (refusal != null) {
-                    sends.add(new Send(record.topic(), CompletableFuture.completedFuture(refusal)));
-                    break;
-                }
+            List<ProducerRecord<byte[], byte[]>> records;
+            try {
+                records = layout.records(event);
+            } catch (TopicChoice.UndeclaredTopicException undeclared) {
+                sends.add(Send.refused("", Outcome.park(String.valueOf(undeclared.getMessage()))));
+                break;
+            } catch (RuntimeException failure) {
+                sends.add(Send.refused("", Outcome.failed(failure)));
+                break;
             }
-            boolean awaited = size > largestAccepted.getOrDefault(record.topic(), 0);
-            Send send = new Send(record.topic(), new CompletableFuture<>());
-            sends.add(send);
-            start(record, size, awaited, send.outcome());
-            if (awaited || send.outcome().isDone()) {
-                if (!await(send, deadline).acknowledged()) {
-                    break;
+            for (int i = 0; i < records.size(); i++) {
+                ProducerRecord<byte[], byte[]> record = records.get(i);
+                if (layout.hasSeveralTopics() && !largestAccepted.containsKey(record.topic())) {
+                    Outcome refusal = checkTopic(record.topic(), batch, lastStart);
+                    if (refusal != null) {
+                        sends.add(Send.refused(record.topic(), refusal));
+                        return sends;
+                    }
                 }
-                largestAccepted.merge(record.topic(), Math.min(size, MAX_TRUSTED_BYTES), Math::max);
+                if (layout.customKey() != null) {
+                    compaction.observeKey(record.topic(), record.key(), event.entity());
+                }
+                Send send = new Send(record.topic(), new CompletableFuture<>(), i == records.size() - 1);
+                sends.add(send);
+                if (!send(record, send, deadline)) {
+                    return sends;
+                }
             }
             if (nanoTime.getAsLong() - lastStart > 0) {
                 break;
             }
         }
         return sends;
+    }
+
+    /** Returns false if the record is known to have failed. */
+    private boolean send(ProducerRecord<byte[], byte[]> record, Send send, long deadline) throws InterruptedException {
+        int size = sizeOf(record);
+        boolean awaited = size > largestAccepted.getOrDefault(record.topic(), 0);
+        start(record, size, awaited, send.outcome());
+        if (awaited || send.outcome().isDone()) {
+            if (!await(send, deadline).acknowledged()) {
+                return false;
+            }
+            largestAccepted.merge(record.topic(), Math.min(size, MAX_TRUSTED_BYTES), Math::max);
+        }
+        return true;
     }
 
     /** Returns null if the topic is usable, and otherwise the outcome of its events. */
@@ -185,9 +210,10 @@ final class OrderedProducer {
     private void probeOtherTopics(List<Event> batch, long deadline) throws InterruptedException {
         Set<String> seen = new HashSet<>(largestAccepted.keySet());
         for (Event event : batch) {
-            String topic = RecordLayout.topicOf(layout.topic(), event.entity());
-            if (seen.add(topic) && RecordLayout.isValidTopic(topic) && !probe.wasFaulty(topic)) {
-                probe.probe(topic, deadline);
+            for (String topic : layout.topicsOf(event.entity())) {
+                if (seen.add(topic) && RecordLayout.isValidTopic(topic) && !probe.wasFaulty(topic)) {
+                    probe.probe(topic, deadline);
+                }
             }
         }
     }
@@ -224,7 +250,7 @@ final class OrderedProducer {
                 }
                 if (tooLarge) {
                     result.complete(tooLarge(topic, size, queued));
-                } else if (refusedAlone && layout.hasPlaceholders()) {
+                } else if (refusedAlone && layout.hasSeveralTopics()) {
                     result.complete(topicFault(topic, failure));
                 } else {
                     result.complete(outage(topic, failure));
@@ -286,10 +312,16 @@ final class OrderedProducer {
     private static int sizeOf(ProducerRecord<byte[], byte[]> record) {
         int size = record.key().length + (record.value() == null ? 0 : record.value().length);
         for (Header header : record.headers()) {
-            size += header.key().length() + header.value().length;
+            size += header.key().length() + (header.value() == null ? 0 : header.value().length);
         }
         return size;
     }
 
-    private record Send(String topic, CompletableFuture<Outcome> outcome) {}
+    /** One record. An event is acknowledged with the last of its records. */
+    private record Send(String topic, CompletableFuture<Outcome> outcome, boolean endsEvent) {
+
+        static Send refused(String topic, Outcome outcome) {
+            return new Send(topic, CompletableFuture.completedFuture(outcome), true);
+        }
+    }
 }

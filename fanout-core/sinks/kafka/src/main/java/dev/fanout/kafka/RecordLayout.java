@@ -9,9 +9,12 @@ import dev.fanout.kafka.KafkaSink.Encoding;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * @param valueEncoding the value's encoding
  * @param nullValues whether a tombstone without a payload has a null value; in the Debezium layout, any such event
  * @param typeHeader an additional header for the event type, if any
+ * @param topicChoice the choice of a topic per event, if any
+ * @param customKey computes the application's own key from the topic and the entity, if any
+ * @param valueFormat the application's own value, if any
  */
 record RecordLayout(
         String topic,
@@ -30,7 +36,10 @@ record RecordLayout(
         @Nullable Encoding debeziumKey,
         Encoding valueEncoding,
         boolean nullValues,
-        @Nullable String typeHeader) {
+        @Nullable String typeHeader,
+        @Nullable TopicChoice topicChoice,
+        @Nullable BiFunction<String, EntityRef, byte[]> customKey,
+        @Nullable ValueFormat<?> valueFormat) {
 
     private static final int MAX_TOPIC_LENGTH = 249;
     private static final List<String> TRACE_HEADERS = List.of("traceparent", "tracestate");
@@ -59,11 +68,56 @@ record RecordLayout(
         return topic.indexOf('{') >= 0;
     }
 
-    /** Leaves the timestamp to the producer: with the event's time, retention could delete a replay at once. */
+    /** Whether a fault of one topic must park its entities, so that other topics continue. */
+    boolean hasSeveralTopics() {
+        return hasPlaceholders() || topicChoice != null;
+    }
+
+    /** Returns all topics that may hold records of an entity. */
+    List<String> topicsOf(EntityRef entity) {
+        return topicChoice == null
+                ? List.of(topicOf(topic, entity))
+                : topicChoice.topics().stream()
+                        .map(name -> topicOf(name, entity))
+                        .distinct()
+                        .toList();
+    }
+
+    /** Returns an event's records. A tombstone has one for each topic, and only the chosen topic gets its payload. */
+    List<ProducerRecord<byte[], byte[]>> records(Event event) {
+        if (topicChoice == null) {
+            return List.of(encode(event));
+        }
+        String chosen = isBareTombstone(event) ? null : topicOf(topicChoice.choose(event), event.entity());
+        return topicsOf(event.entity()).stream()
+                .filter(name -> event.deleted() || name.equals(chosen))
+                .map(name -> encode(event, name, name.equals(chosen)))
+                .toList();
+    }
+
     ProducerRecord<byte[], byte[]> encode(Event event) {
-        EntityRef entity = event.entity();
-        byte[] value = value(event);
-        return new ProducerRecord<>(topicOf(topic, entity), null, key(entity), value, headers(event, value != null));
+        return encode(event, topicOf(topic, event.entity()), !isBareTombstone(event));
+    }
+
+    private static boolean isBareTombstone(Event event) {
+        return event.deleted() && event.payload().json().equals("null");
+    }
+
+    /** Leaves the timestamp to the producer: with the event's time, retention could delete a replay at once. */
+    private ProducerRecord<byte[], byte[]> encode(Event event, String name, boolean withPayload) {
+        byte[] key = customKey == null ? key(event.entity()) : customKey.apply(name, event.entity());
+        if (valueFormat == null) {
+            byte[] value = value(event, withPayload ? event.payload().json() : "null");
+            return new ProducerRecord<>(name, null, key, value, headers(event, value != null));
+        }
+        // The serializer's headers come first, because readers take the last header of a name.
+        Headers headers = new RecordHeaders();
+        byte[] value = withPayload ? valueFormat.serialize(name, headers, event) : null;
+        headers(event, value != null).forEach(headers::add);
+        if (withPayload) {
+            headers.add(HeaderNames.SERIALIZED, "true".getBytes(UTF_8));
+        }
+        return new ProducerRecord<>(name, null, key, value, headers);
     }
 
     /** Returns a record with the topic and key of an arbitrary entity. */
@@ -76,8 +130,7 @@ record RecordLayout(
         return debeziumKey == null ? KafkaRecords.key(entity).getBytes(UTF_8) : bytes(entity.id(), debeziumKey);
     }
 
-    private byte @Nullable [] value(Event event) {
-        String json = event.payload().json();
+    private byte @Nullable [] value(Event event, String json) {
         if (json.equals("null")) {
             return nullValues && (event.deleted() || debeziumKey != null) ? null : json.getBytes(UTF_8);
         }
@@ -104,7 +157,10 @@ record RecordLayout(
             add(headers, HeaderNames.TENANT_SEQUENCE, Long.toString(event.tenantSequence()));
         }
         if (hasValue) {
-            add(headers, HeaderNames.CONTENT_TYPE, "application/json");
+            add(
+                    headers,
+                    HeaderNames.CONTENT_TYPE,
+                    valueFormat == null ? "application/json" : valueFormat.contentType());
         }
         addFlag(headers, HeaderNames.DELETED, event.deleted());
         addFlag(headers, HeaderNames.REPLAYED, event.replayed());
