@@ -4,6 +4,7 @@ package dev.fanout.redis;
 import static dev.fanout.redis.Script.bytes;
 
 import dev.fanout.Event;
+import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import java.time.Duration;
@@ -75,6 +76,7 @@ final class BatchWriter {
     private final StoreMarkers markers;
     private final @Nullable ReplicaWait replicaWait;
     private final Script script;
+    private final @Nullable PlainValues plain;
 
     BatchWriter(
             UnifiedJedis jedis,
@@ -84,7 +86,9 @@ final class BatchWriter {
             Duration tombstoneTtl,
             int maxValueBytes,
             StoreMarkers markers,
-            @Nullable ReplicaWait replicaWait) {
+            @Nullable ReplicaWait replicaWait,
+            @Nullable PlainValues plain) {
+        this.plain = plain;
         this.jedis = jedis;
         this.client = client;
         this.layout = layout;
@@ -123,29 +127,32 @@ final class BatchWriter {
         int size = 0;
         for (int i = 0; i < events.size() && size < PIPELINE_BYTES; i++) {
             Event event = events.get(i);
-            String text;
             try {
-                text = event.deleted() ? null : value.apply(event);
+                String text = event.deleted() ? null : value.apply(event);
+                byte[] content = text == null ? null : bytes(text);
+                if (content != null && content.length > maxValueBytes) {
+                    return Outcome.park("the value has " + content.length + " bytes, but maxValueBytes is "
+                            + maxValueBytes + ": shorten the value or raise the limit, then requeue");
+                }
+                Script.Call call = call(event, content);
+                size += COMMAND_OVERHEAD_BYTES + call.size();
+                calls.add(call);
             } catch (RuntimeException failure) {
                 return Outcome.failed(failure);
             }
-            byte[] key = bytes(layout.key(event.entity()));
-            byte[] version = bytes(Long.toString(event.gateVersion()));
-            size += COMMAND_OVERHEAD_BYTES + key.length;
-            if (text == null) {
-                // Only a tombstone expires: verify expects a version for every entity that exists.
-                calls.add(script.call(key, version, event.deleted() ? tombstoneMillis : NO_EXPIRY));
-                continue;
-            }
-            byte[] content = bytes(text);
-            if (content.length > maxValueBytes) {
-                return Outcome.park("the value has " + content.length + " bytes, but maxValueBytes is " + maxValueBytes
-                        + ": shorten the value or raise the limit, then requeue");
-            }
-            size += content.length;
-            calls.add(script.call(key, version, NO_EXPIRY, content));
         }
         return null;
+    }
+
+    private Script.Call call(Event event, byte @Nullable [] content) {
+        // Only a tombstone's version expires: verify expects a version for every entity that exists.
+        byte[] expiry = event.deleted() ? tombstoneMillis : NO_EXPIRY;
+        if (plain != null) {
+            return plain.write(event, expiry, content);
+        }
+        byte[] key = bytes(layout.key(event.entity()));
+        byte[] version = bytes(Long.toString(event.gateVersion()));
+        return content == null ? script.call(key, version, expiry) : script.call(key, version, expiry, content);
     }
 
     /** Adds an outcome for each acknowledged call. Returns the outcome of the first other call, if any. */
@@ -215,6 +222,15 @@ final class BatchWriter {
             client.onMaster(() -> call.run(jedis));
             return Outcome.applied();
         } catch (RuntimeException failure) {
+            String message = String.valueOf(failure.getMessage());
+            if (message.startsWith(PlainValues.KEY_TAKEN)) {
+                return Outcome.park("another entity has the same key in Redis (" + FanoutException.oneLine(message)
+                        + "): make the key function return a different key for each entity, then rebuild the child");
+            }
+            if (plain != null && Client.isWrongType(failure)) {
+                return Outcome.park(
+                        "WRONGTYPE: the entity's key in Redis is not a string: delete that key or change the key function, then requeue");
+            }
             if (Client.isWrongType(failure)) {
                 return Outcome.park("WRONGTYPE: the entity's key in Redis is not a hash: delete that key, or give the"
                         + " sink a name that no other keys use, then requeue");

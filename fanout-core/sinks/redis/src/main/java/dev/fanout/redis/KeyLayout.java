@@ -27,6 +27,16 @@ final class KeyLayout {
         return prefix + "marker{" + number + "}";
     }
 
+    /** Returns the start of the hashes that belong to custom keys. No entity's key has a brace. */
+    String versionPrefix() {
+        return prefix + "version:{";
+    }
+
+    /** Returns whether a key has a form that the sink uses for its own hashes. */
+    boolean isReserved(String key) {
+        return key.startsWith(versionPrefix()) || key.startsWith(prefix + "marker{");
+    }
+
     /** Returns the entity of a key, or null if this layout cannot produce the key. */
     @Nullable
     EntityRef entity(String key) {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,15 @@ final class KeyLister {
 
     private @Nullable EntityRef position;
 
+    private final UnaryOperator<List<String>> entityKeys;
+
     KeyLister(Client client, KeyLayout layout, int windowSize) {
+        this(client, layout, windowSize, UnaryOperator.identity());
+    }
+
+    /** The function translates a page of hashes to the keys that their entities have in the layout. */
+    KeyLister(Client client, KeyLayout layout, int windowSize, UnaryOperator<List<String>> entityKeys) {
+        this.entityKeys = entityKeys;
         this.client = client;
         this.layout = layout;
         this.windowSize = windowSize;
@@ -47,7 +56,7 @@ final class KeyLister {
     private NavigableSet<String> scan(String after) throws InterruptedException {
         TreeSet<String> smallest = new TreeSet<>();
         client.scanHashes(layout.pattern(), keys -> {
-            for (String key : keys) {
+            for (String key : entityKeys.apply(keys)) {
                 if (key.compareTo(after) > 0 && layout.entity(key) != null) {
                     smallest.add(key);
                     if (smallest.size() > windowSize) {

@@ -26,7 +26,8 @@ import redis.clients.jedis.exceptions.JedisDataException;
  *
  * <p>Each entity is a hash at {@link #key}. Its field {@code version} holds the {@link Event#gateVersion()}, and its
  * field {@code value} holds the value. A script writes both only if the version is higher than the stored one. A
- * tombstone removes the value, and the key then expires.
+ * tombstone removes the value, and the key then expires. With {@link Builder#key}, the value is a plain string at the
+ * application's own key instead.
  *
  * <p>An event is acknowledged when the master has executed its write, or when {@linkplain Builder#waitForReplicas
  * replicas} have it too. Whether the write survives a crash depends on the server's persistence settings. If a server is
@@ -50,12 +51,22 @@ public final class RedisSink implements Projection, Inventory {
     private final BatchWriter writer;
     private final KeyLister lister;
     private final StoreMarkers markers;
+    private final PlainValues strings;
+    private final boolean isPlain;
 
     private RedisSink(Builder builder) {
         this.jedis = builder.jedis;
         this.client = new Client(jedis);
         this.layout = new KeyLayout(builder.name);
         this.markers = new StoreMarkers(jedis, client, layout);
+        this.isPlain = builder.key != null;
+        this.strings = new PlainValues(
+                jedis,
+                client,
+                layout,
+                builder.key == null ? layout::key : builder.key,
+                builder.ttl,
+                builder.replicaWait != null);
         this.writer = new BatchWriter(
                 jedis,
                 client,
@@ -64,8 +75,11 @@ public final class RedisSink implements Projection, Inventory {
                 builder.tombstoneTtl,
                 builder.maxValueBytes,
                 markers,
-                builder.replicaWait);
-        this.lister = new KeyLister(client, layout, LIST_WINDOW);
+                builder.replicaWait,
+                isPlain ? strings : null);
+        this.lister = isPlain
+                ? new KeyLister(client, layout, LIST_WINDOW, strings::entityKeys)
+                : new KeyLister(client, layout, LIST_WINDOW);
     }
 
     /**
@@ -89,7 +103,7 @@ public final class RedisSink implements Projection, Inventory {
      * @throws redis.clients.jedis.exceptions.JedisException if the server cannot be read
      */
     public Optional<String> get(EntityRef entity) {
-        return Optional.ofNullable(jedis.hget(key(entity), VALUE));
+        return Optional.ofNullable(isPlain ? jedis.get(key(entity)) : jedis.hget(key(entity), VALUE));
     }
 
     /**
@@ -97,10 +111,11 @@ public final class RedisSink implements Projection, Inventory {
      * in the tenant, the type and the id.
      *
      * @param entity the entity
-     * @return the key of the entity's hash
+     * @return the key of the entity's hash, or the {@linkplain Builder#key custom key} of its string
      */
     public String key(EntityRef entity) {
-        return layout.key(Objects.requireNonNull(entity, "entity"));
+        Objects.requireNonNull(entity, "entity");
+        return isPlain ? strings.key(entity) : layout.key(entity);
     }
 
     @Override
@@ -114,7 +129,7 @@ public final class RedisSink implements Projection, Inventory {
     }
 
     /**
-     * Deletes this sink's hashes on all masters. Other keys stay.
+     * Deletes this sink's hashes, and the strings that it has written, on all masters. Other keys stay.
      *
      * @throws InterruptedException if the thread is interrupted
      */
@@ -122,10 +137,11 @@ public final class RedisSink implements Projection, Inventory {
     public void reset() throws InterruptedException {
         // First, because this write fails on a former master, whose keys may be out of date.
         unlink(markers.keys());
-        client.scanHashes(
-                layout.pattern(),
-                page -> unlink(
-                        page.stream().filter(key -> layout.entity(key) != null).toList()));
+        client.scanHashes(layout.pattern(), page -> {
+            // Both forms, because the sink may have had other options before.
+            unlink(page.stream().filter(key -> layout.entity(key) != null).toList());
+            strings.removeAll(page);
+        });
     }
 
     private void unlink(List<String> keys) throws InterruptedException {
@@ -149,12 +165,17 @@ public final class RedisSink implements Projection, Inventory {
      */
     @Override
     public Optional<String> storeId() throws InterruptedException {
-        return Optional.of(markers.storeId());
+        // Deletes no longer reach the keys of an earlier key function, so a change must ask for a rebuild.
+        return Optional.of(
+                markers.storeId() + (isPlain ? ":" + strings.fingerprint().hashCode() : ""));
     }
 
     @Override
     public Map<EntityRef, Long> held(Collection<EntityRef> entities) throws InterruptedException {
         List<EntityRef> ordered = List.copyOf(entities);
+        if (isPlain) {
+            return strings.held(ordered);
+        }
         List<Client.Reply<String>> replies =
                 client.pipeline(ordered, (pipeline, entity) -> pipeline.hget(key(entity), VERSION));
         Map<EntityRef, Long> versions = new HashMap<>();
@@ -187,7 +208,11 @@ public final class RedisSink implements Projection, Inventory {
 
     @Override
     public void remove(EntityRef entity) {
-        unlink(key(entity));
+        if (isPlain) {
+            strings.remove(entity);
+        } else {
+            unlink(key(entity));
+        }
     }
 
     private @Nullable String readVersion(EntityRef entity) {
@@ -202,7 +227,7 @@ public final class RedisSink implements Projection, Inventory {
     }
 
     /** Treats a damaged version as absent, as the script does, so that a repair overwrites it. */
-    private static @Nullable Long parse(@Nullable String version) {
+    static @Nullable Long parse(@Nullable String version) {
         try {
             return version == null ? null : Long.valueOf(version);
         } catch (NumberFormatException damaged) {
@@ -222,6 +247,8 @@ public final class RedisSink implements Projection, Inventory {
         private Duration tombstoneTtl = Duration.ofDays(1);
         private int maxValueBytes = 16 << 20;
         private @Nullable ReplicaWait replicaWait;
+        private @Nullable Function<? super EntityRef, String> key;
+        private Duration ttl = Duration.ZERO;
 
         private Builder(UnifiedJedis jedis, String name) {
             this.jedis = Objects.requireNonNull(jedis, "client");
@@ -244,6 +271,39 @@ public final class RedisSink implements Projection, Inventory {
          */
         public Builder value(Function<Event, @Nullable String> function) {
             this.value = Objects.requireNonNull(function, "function");
+            return this;
+        }
+
+        /**
+         * Stores each value as a plain string at the application's own key, so that any program can read it with {@code
+         * GET}. The version stays in a separate hash under the sink's name.
+         *
+         * <p>An event replaces or deletes a string that its key already holds. A key of another type, or one that another
+         * entity has, parks the entity. After a change of the function, rebuild the child.
+         *
+         * @param function a thread-safe function that always returns the same key for an entity, of 1 to 512 characters. It
+         *     gets no payload, because a tombstone has none
+         * @return this builder
+         */
+        public Builder key(Function<? super EntityRef, String> function) {
+            this.key = Objects.requireNonNull(function, "function");
+            return this;
+        }
+
+        /**
+         * Lets each value expire after its last write. By default values stay. This needs {@link #key}. The entity's version
+         * does not expire, so a repeated event does not restore the value, and verification accepts its absence.
+         *
+         * @param time the time, from 1 millisecond to 100 years
+         * @return this builder
+         * @throws IllegalArgumentException if the time is out of range
+         */
+        public Builder ttl(Duration time) {
+            if (Objects.requireNonNull(time, "time").compareTo(Duration.ofMillis(1)) < 0
+                    || time.compareTo(Duration.ofDays(36_525)) > 0) {
+                throw new IllegalArgumentException("ttl is " + time + ": use 1 millisecond to 100 years");
+            }
+            this.ttl = time;
             return this;
         }
 
@@ -306,8 +366,17 @@ public final class RedisSink implements Projection, Inventory {
             return this;
         }
 
-        /** {@return the sink} */
+        /**
+         * Builds the sink.
+         *
+         * @return the sink
+         * @throws IllegalStateException if {@link #ttl} is set without {@link #key}
+         */
         public RedisSink build() {
+            if (!ttl.isZero() && key == null) {
+                throw new IllegalStateException(
+                        "ttl(..) needs key(..), because the default hash would lose its version with its value: add a key function such as entity -> \"asset:\" + entity.id()");
+            }
             return new RedisSink(this);
         }
     }

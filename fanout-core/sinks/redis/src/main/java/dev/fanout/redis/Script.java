@@ -10,13 +10,20 @@ import redis.clients.jedis.AbstractPipeline;
 import redis.clients.jedis.Response;
 import redis.clients.jedis.UnifiedJedis;
 
-/** A Lua script that accesses one key. */
+/** A Lua script that accesses the keys of one cluster slot. */
 final class Script {
 
     private final byte[] source;
     private final byte[] sha;
 
+    private final int keys;
+
     Script(String text) {
+        this(1, text);
+    }
+
+    Script(int keys, String text) {
+        this.keys = keys;
         this.source = bytes(text);
         try {
             this.sha = bytes(
@@ -26,7 +33,7 @@ final class Script {
         }
     }
 
-    /** Prepares a call. The first argument is the key. */
+    /** Prepares a call. The keys are the first arguments. */
     Call call(byte[]... arguments) {
         return new Call(arguments);
     }
@@ -48,14 +55,23 @@ final class Script {
             return arguments[0];
         }
 
+        /** Returns the bytes of all arguments. */
+        int size() {
+            int size = 0;
+            for (byte[] argument : arguments) {
+                size += argument.length;
+            }
+            return size;
+        }
+
         /** Adds the call to a pipeline. It fails if the server has not loaded the script. */
         Response<Object> addTo(AbstractPipeline pipeline) {
-            return pipeline.evalsha(sha, 1, arguments);
+            return pipeline.evalsha(sha, keys, arguments);
         }
 
         /** Runs the call, and loads the script. */
         Object run(UnifiedJedis jedis) {
-            return jedis.eval(source, 1, arguments);
+            return jedis.eval(source, keys, arguments);
         }
     }
 }

@@ -85,6 +85,16 @@ class RedisClusterTest {
     }
 
     @Test
+    void custom_keys_share_a_slot_with_their_versions() throws Exception {
+        for (String form : List.of("plain:", "{tag}:", "open{", "}{tag}")) {
+            Assets.useEveryCommand(RedisSink.builder(client, "assets")
+                    .key(entity -> form + entity.id())
+                    .build());
+            assertThat(masters).allMatch(master -> master.dbSize() == 0);
+        }
+    }
+
+    @Test
     void keys_spread_over_all_masters_and_scans_reach_them() throws Exception {
         List<EntityRef> entities = IntStream.range(0, 900)
                 .mapToObj(i -> new EntityRef("{acme}", "asset", "{x}:" + i))
