@@ -23,9 +23,11 @@ import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Parking;
+import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Distances.Failed;
 import dev.fanout.spi.Erasures;
 import dev.fanout.spi.Erasures.Batch;
+import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked.Request;
 import dev.fanout.spi.Parked.Wish;
@@ -168,6 +170,21 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
                         new OfQueue(Set.of(instanceNo), Set.of(), types),
                         b,
                         new OfQueue(Set.of(), Set.of(), types)));
+    }
+
+    /** Its worker runs until the node notices, and would pass every tombstone that has no evidence. */
+    @Test
+    void an_attachment_that_has_ended_still_gets_evidence() {
+        ErasureEvidence evidence =
+                erasures instanceof ErasureEvidence kept ? kept : abort("the store keeps no evidence");
+        long a = read(assets(0)).get(0).entityNo();
+        Attachment ended = child("search");
+        erasures.erase(List.of(A));
+
+        store.attachments().detach("search");
+        store.attachments().attach(new Declaration.Child("search", "assets", ended.kind(), false, "00000000000000e2"));
+
+        assertThat(evidence.ofChild(ended, List.of(a))).containsOnlyKeys(a);
     }
 
     @Test

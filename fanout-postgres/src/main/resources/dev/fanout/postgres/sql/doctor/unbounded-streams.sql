@@ -3,5 +3,5 @@
 -- Reads: stream (small) · Locks: nothing · Index: none needed
 select s.name
   from ${schema}.stream s
- where pg_catalog.cardinality(s.entity_types) > 0 and coalesce(pg_catalog.to_jsonb(s) ->> 'history', 'all') = 'all'
+ where pg_catalog.cardinality(s.entity_types) > 0 and coalesce(s.history, 'all') = 'all'
  order by s.name

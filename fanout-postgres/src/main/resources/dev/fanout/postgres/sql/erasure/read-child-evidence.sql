@@ -7,6 +7,7 @@
 --   key; gate and parked_entity, one probe per entity and attachment · Locks: nothing
 -- A history window removes gates, so an entity with expired events may have been received without a record.
 -- The children below count because a rebuild gives them events from the history, which did not pass through this child.
+-- MUST return the entities even if the attachment has just ended: its worker still runs, and passes a tombstone that has no row.
 with recursive child as materialized (
     select a.no, a.child, a.stream, a.target, a.attached_at, a.last_entity, a.needs_rebuild, a.declared
       from ${schema}.attachment a where a.no = ?
@@ -28,7 +29,7 @@ with recursive child as materialized (
                        where s.no = c.stream and k.discarded > 0) as has_gaps,
            exists (select from ${schema}.child_filter k
                     where k.child = c.child and k.attachment < c.no and k.digest <> ${schema}.filter_digest(c.declared)) as had_other_filter
-      from child c
+      from (select) one left join child c on true
 )
 select r.entity_no, array(select t.event_type from ${schema}.erased_type t where t.entity_type = e.type), r.types_recorded, r.version,
        exists (select from pg_catalog.unnest(f.subtree) a (no)
