@@ -86,7 +86,10 @@ final class TraceCommand implements Action {
         }
 
         List<String> lines = new ArrayList<>(List.of(entity + " is at version " + latest, ""));
-        lines.addAll(children.linesOr("Its events reach no child."));
+        lines.addAll(children.linesOr(
+                events.isEmpty()
+                        ? "No delivery is known, because its events are gone."
+                        : "Its events reach no child."));
         lines.add("");
         lines.addAll(history.linesOr("Its events were pruned."));
         session.output()

@@ -1,8 +1,17 @@
--- Reads up to 1,000 reported problems that have not expired, errors first.
+-- Reads up to 1,000 reported problems that have not expired, errors first. Adds a warning while the history policies are not applied,
+-- because the owner of the retention lease is of a release without them and cannot report that itself.
 -- Parameters: none
--- Reads: problem (small) · Locks: nothing · Index: none needed
+-- Reads: problem, node, stream (small); lease by primary key · Locks: nothing
 select p.kind, p.subject, p.severity, p.cause, p.remedy
   from ${schema}.problem p
  where p.expires_at > pg_catalog.clock_timestamp()
- order by p.severity, p.kind, p.subject
+union all
+select 'history_not_pruned', 'retention', 'WARNING',
+       'node ' || n.name || ' owns the retention lease, and its release does not apply history policies',
+       'Upgrade or stop that node.'
+  from ${schema}.lease l
+  join ${schema}.node n on n.id = l.node
+ where l.resource = 'retention' and n.schema_version < 22
+   and exists (select from ${schema}.stream s where s.history <> 'all')
+ order by severity, kind, subject
  limit 1000
