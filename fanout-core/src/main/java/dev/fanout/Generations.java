@@ -47,4 +47,14 @@ public interface Generations<P> {
      * @throws Exception on failure; the call is retried
      */
     default void drop(int generation) throws Exception {}
+
+    /**
+     * Returns whether this instance is configured for a store that cannot have a second generation, such as an index that
+     * the application manages. fanout then refuses to start a blue/green rebuild or a drill.
+     *
+     * @return by default false
+     */
+    default boolean isSingleGeneration() {
+        return false;
+    }
 }

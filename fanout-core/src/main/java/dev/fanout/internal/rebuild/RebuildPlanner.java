@@ -98,6 +98,12 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
                     "its instances must not process completed items again: register an instance that starts at the"
                             + " beginning");
         }
+        Generations<?> generations = ProjectionCapabilities.generations(child);
+        if (form != Form.IN_PLACE && generations != null && generations.isSingleGeneration()) {
+            throw refused(
+                    child,
+                    "its store cannot have a second generation: rebuild it in place, or fill another store with a new child");
+        }
         if (form == Form.BESIDE && ProjectionCapabilities.generations(child) == null) {
             throw refused(
                     child,

@@ -84,6 +84,12 @@ final class BulkOutcomes {
                 + " requeue. To keep an entity out of the index, return null from the document function");
     }
 
+    Outcome idTaken() {
+        return Outcome.park(
+                "the document with this id in " + index
+                        + " belongs to another entity or sink, which its field 'fanout' names: make the id function return a different id for each entity, then rebuild the child");
+    }
+
     Outcome altered() {
         return Outcome.park("an ingest pipeline of " + index + " changed the document's id, its routing or the field '"
                 + DocumentEncoder.METADATA + "': make the pipeline keep them, then rebuild the child");
@@ -136,7 +142,7 @@ final class BulkOutcomes {
 
     private static String remedy(Reply reply) {
         if (reply.errorType().equals("routing_missing_exception")) {
-            return "the sink sets no routing; remove _routing from the index template, and rebuild the child";
+            return "the sink sets no routing; set routing(..) or remove _routing from the index template, and rebuild the child";
         }
         if (reply.errorType().equals("index_closed_exception")) {
             return "open the index";

@@ -13,7 +13,7 @@ import dev.fanout.opensearch.DocumentEncoder.InvalidDocumentException;
 import dev.fanout.opensearch.RestApi.Call;
 import dev.fanout.opensearch.RestApi.Reply;
 import jakarta.json.JsonArray;
-import jakarta.json.JsonObject;
+import jakarta.json.JsonValue;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After a version conflict or an ingest pipeline, the response does not show what the index holds. The writer then
  * reads those documents, and sends a conditional write in the next round where the {@link ConflictResolver} asks for it.
+ *
+ * <p>With {@linkplain DocumentKeys#isCustom() custom keys}, an external version could overwrite the document of another
+ * entity. Each write then starts with that read, and succeeds only if the document is still as it was read.
  */
 final class BulkWriter {
 
@@ -46,6 +49,10 @@ final class BulkWriter {
     /** Limits the resends of one event within a batch. */
     private static final int MAX_ATTEMPTS = 5;
 
+    /** Stands for the response to a write that has not been sent. */
+    private static final Reply UNSENT = new Reply(0, JsonValue.EMPTY_JSON_OBJECT);
+
+    private final DocumentKeys keys;
     private final RestApi api;
     private final Indexes indexes;
     private final int generation;
@@ -75,8 +82,9 @@ final class BulkWriter {
         this.indexes = indexes;
         this.generation = generation;
         this.encoder = encoder;
+        this.keys = encoder.keys();
         this.outcomes = outcomes;
-        this.documents = new StoredDocuments(api, indexes);
+        this.documents = new StoredDocuments(api, indexes, keys);
         this.conflicts = conflicts;
         this.maxBytes = maxBytes;
         this.nanoTime = nanoTime;
@@ -159,6 +167,7 @@ final class BulkWriter {
         try {
             write.document = encoder.encode(event);
             write.lines = write.document.ifBelow(event.gateVersion());
+            write.unresolved = keys.isCustom() ? UNSENT : null;
         } catch (InvalidDocumentException invalid) {
             write.outcome = Outcome.park(String.valueOf(invalid.getMessage()));
         } catch (RuntimeException failure) {
@@ -186,7 +195,10 @@ final class BulkWriter {
     private void sendInRounds(List<Write> chunk, long deadline) throws InterruptedException {
         List<Write> round = nextRound(chunk);
         while (!round.isEmpty()) {
-            send(round, deadline);
+            // A round with unread documents only reads.
+            if (round.stream().allMatch(write -> write.unresolved == null)) {
+                send(round, deadline);
+            }
             if (!isPast(deadline)) {
                 resolve(round.stream().filter(write -> write.unresolved != null).toList(), chunk);
             }
@@ -224,7 +236,7 @@ final class BulkWriter {
     }
 
     private Call start(List<Write> writes) {
-        return api.startBulk(indexes.writeAlias(generation), concatenate(writes));
+        return indexes.startBulk(generation, concatenate(writes));
     }
 
     private void receive(List<Write> writes, Call call, long deadline) throws InterruptedException {
@@ -244,10 +256,9 @@ final class BulkWriter {
                 && reply.body().get("items") instanceof JsonArray items
                 && items.size() == writes.size()) {
             for (int i = 0; i < writes.size(); i++) {
-                JsonObject item = items.getJsonObject(i).getJsonObject("index");
                 accept(
                         writes.get(i),
-                        new Reply(item.getInt("status"), item),
+                        Reply.ofItem(items.getJsonObject(i)),
                         reply.body().containsKey("ingest_took"));
             }
         } else {
@@ -257,11 +268,13 @@ final class BulkWriter {
 
     private void accept(Write write, Reply item, boolean usedPipeline) {
         boolean mayResend = ++write.attempts < MAX_ATTEMPTS;
+        boolean isExisting = indexes.deletions() != null;
+        boolean mayFollowDelete = isExisting && item.status() == 201;
         if (BulkOutcomes.isDropped(item)) {
             write.outcome = outcomes.dropped();
-        } else if (outcomes.isMisdirected(item)) {
+        } else if (!isExisting && outcomes.isMisdirected(item)) {
             write.outcome = outcomes.misdirected(item);
-        } else if (item.isOk() && !usedPipeline) {
+        } else if (item.isOk() && !usedPipeline && !mayFollowDelete) {
             write.outcome = Outcome.applied();
         } else if (item.isConflict() && !mayResend) {
             write.outcome = outcomes.contended();
@@ -281,14 +294,26 @@ final class BulkWriter {
             if (writes.stream().anyMatch(write -> BulkOutcomes.isStampUnmapped(requireNonNull(write.unresolved)))) {
                 indexes.mapStamp(generation);
             }
+            Deletions deletions = indexes.deletions();
+            if (deletions != null) {
+                deletions.record(writes.stream()
+                        .filter(write -> requireNonNull(write.document).isTombstone())
+                        .map(write -> write.event)
+                        .toList());
+            }
             List<EntityRef> entities =
                     writes.stream().map(write -> write.event.entity()).toList();
             Map<EntityRef, StoredDocument> stored = documents.get(generation, entities, writes.get(0).isRepair);
+            Map<EntityRef, Long> deleted = documents.deleted(entities);
             Map<EntityRef, List<Event>> events =
                     chunk.stream().map(write -> write.event).collect(groupingBy(Event::entity));
             for (Write write : writes) {
                 EntityRef entity = write.event.entity();
-                resolve(write, stored.get(entity), events.getOrDefault(entity, List.of()));
+                if (keys.isCustom()) {
+                    resolveCustom(write, stored.get(entity), deleted.getOrDefault(entity, 0L));
+                } else {
+                    resolve(write, stored.get(entity), events.getOrDefault(entity, List.of()));
+                }
             }
         } catch (OutageException outage) {
             writes.forEach(write -> write.outcome = Outcome.failed(outage));
@@ -315,6 +340,34 @@ final class BulkWriter {
                 case OVERWRITE -> write.lines = document.replacing(stored);
                 case RETRY -> write.outcome = Outcome.retry(Duration.ZERO);
             }
+        }
+    }
+
+    private void resolveCustom(Write write, @Nullable StoredDocument stored, long deletedVersion) {
+        EncodedDocument document = requireNonNull(write.document);
+        Stamp stamp = stored == null ? null : stored.stamp();
+        if (stored != null && keys.belongsToAnother(write.event.entity(), stored)) {
+            write.outcome = write.event.deleted() ? Outcome.applied() : outcomes.idTaken();
+        } else if (deletedVersion >= document.gateVersion()) {
+            if (stored == null || (stamp != null && stamp.gateVersion() > deletedVersion)) {
+                write.outcome = Outcome.applied();
+            } else {
+                write.lines = document.deleting(stored);
+            }
+        } else if (requireNonNull(write.unresolved).isOk()) {
+            write.outcome = stored != null && stored.reflects(document) ? Outcome.applied() : outcomes.altered();
+        } else if (document.isTombstone() && indexes.deletions() != null) {
+            write.outcome = Outcome.retry(Duration.ZERO); // a reset or a repair has just removed the delete's version
+        } else if (stored == null) {
+            write.lines = document.ifAbsent();
+        } else if (stamp == null
+                || Decision.OVERWRITE
+                        == (write.isRepair
+                                ? conflicts.decideRepair(write.event, stored)
+                                : conflicts.decide(write.event, document, stored, List.of()))) {
+            write.lines = document.ifUnchanged(stored);
+        } else {
+            write.outcome = Outcome.applied();
         }
     }
 

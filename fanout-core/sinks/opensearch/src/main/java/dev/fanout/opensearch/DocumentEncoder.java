@@ -27,12 +27,15 @@ final class DocumentEncoder {
     /** The field that holds the entity, the tombstone flag and the stamp. */
     static final String METADATA = "fanout";
 
-    private static final int MAX_ID_BYTES = 512;
+    static final int MAX_ID_BYTES = 512;
 
     private final Function<? super Event, ? extends @Nullable Object> function;
     private final JsonpMapper mapper;
+    private final DocumentKeys keys;
 
-    DocumentEncoder(Function<? super Event, ? extends @Nullable Object> function, JsonpMapper mapper) {
+    DocumentEncoder(
+            Function<? super Event, ? extends @Nullable Object> function, JsonpMapper mapper, DocumentKeys keys) {
+        this.keys = keys;
         this.function = function;
         this.mapper = mapper;
     }
@@ -47,6 +50,10 @@ final class DocumentEncoder {
         }
     }
 
+    DocumentKeys keys() {
+        return keys;
+    }
+
     EncodedDocument encode(Event event) {
         EntityRef entity = event.entity();
         Object document = event.deleted() ? null : function.apply(event);
@@ -54,6 +61,10 @@ final class DocumentEncoder {
                 .add("tenant", entity.tenant())
                 .add("type", entity.type())
                 .add("id", entity.id());
+        String sink = keys.sink();
+        if (sink != null) {
+            builder.add(DocumentKeys.SINK, sink);
+        }
         JsonObject metadata = (document == null ? builder.add("deleted", true) : builder).build();
         String json = document == null ? "{}" : json(document);
         long checksum = Stamp.checksum(parse(json))
@@ -62,7 +73,12 @@ final class DocumentEncoder {
         String fields = fields(json);
         String rest = metadata.toString().substring(1) + (fields.isEmpty() ? "" : ",") + fields + "}\n";
         return new EncodedDocument(
-                quoted(id(entity)), event.gateVersion(), document == null, checksum, rest.getBytes(UTF_8));
+                fields(keys.address(entity).build().toString()),
+                keys.routing(entity),
+                event.gateVersion(),
+                document == null,
+                checksum,
+                rest.getBytes(UTF_8));
     }
 
     /** A digest has no colon, so it cannot equal a readable id. */
@@ -125,9 +141,5 @@ final class DocumentEncoder {
 
     private static String escaped(String name) {
         return name.replace("%", "%25").replace(":", "%3A");
-    }
-
-    private static String quoted(String text) {
-        return JSON.createValue(text).toString();
     }
 }

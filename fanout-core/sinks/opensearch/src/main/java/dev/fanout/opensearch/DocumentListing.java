@@ -13,13 +13,15 @@ import jakarta.json.JsonString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lists and removes the documents of an index, for verification and repairs.
  *
  * <p>A stray is a document that no event can reach: it lacks the {@code fanout} fields, or has another id or routing
- * than they imply. It is listed as an entity of the type {@value #STRAY}, which verification reports as excess.
+ * than they imply. It is listed as an entity of the type {@value #STRAY}, which verification reports as excess. In an
+ * existing index, only the documents with the sink's name are listed or removed.
  */
 final class DocumentListing {
 
@@ -37,8 +39,10 @@ final class DocumentListing {
 
     private final RestApi api;
     private final Indexes indexes;
+    private final DocumentKeys keys;
 
-    DocumentListing(RestApi api, Indexes indexes) {
+    DocumentListing(RestApi api, Indexes indexes, DocumentKeys keys) {
+        this.keys = keys;
         this.api = api;
         this.indexes = indexes;
     }
@@ -71,13 +75,42 @@ final class DocumentListing {
         return page;
     }
 
-    /** Returns the {@code _id} of a listed entity or stray. */
-    static String documentId(EntityRef listed) {
-        return listed.type().equals(STRAY) ? listed.id() : DocumentEncoder.id(listed);
+    /** Returns some entities that have a searchable document in its proper place. */
+    List<EntityRef> someLive(int generation, int limit) throws InterruptedException {
+        return hits(generation, search(Indexes.WITHOUT_TOMBSTONES, limit)).stream()
+                .filter(hit -> !isStray(hit))
+                .map(hit -> Objects.requireNonNull(entity(hit)))
+                .toList();
+    }
+
+    static boolean isStray(EntityRef listed) {
+        return listed.type().equals(STRAY);
+    }
+
+    private void removeCustom(int generation, EntityRef entity) throws InterruptedException {
+        StoredDocument stored = new StoredDocuments(api, indexes, keys)
+                .get(generation, List.of(entity), false)
+                .get(entity);
+        if (stored != null && stored.metadata() != null && !keys.belongsToAnother(entity, stored)) {
+            delete(
+                    generation,
+                    entity,
+                    keys.address(entity)
+                            .add("if_seq_no", stored.sequenceNumber())
+                            .add("if_primary_term", stored.primaryTerm()));
+        }
+        Deletions deletions = indexes.deletions();
+        if (deletions != null) {
+            deletions.remove(entity);
+        }
     }
 
     void remove(int generation, EntityRef entity) throws InterruptedException {
-        if (!entity.type().equals(STRAY)) {
+        if (!isStray(entity) && keys.isCustom()) {
+            removeCustom(generation, entity);
+            return;
+        }
+        if (!isStray(entity)) {
             delete(generation, entity, JSON.createObjectBuilder().add("_id", DocumentEncoder.id(entity)));
             return;
         }
@@ -104,7 +137,7 @@ final class DocumentListing {
     private void delete(int generation, EntityRef entity, JsonObjectBuilder target) throws InterruptedException {
         String line = JSON.createObjectBuilder().add("delete", target).build() + "\n";
         String action = "remove " + entity + " from " + indexes.index(generation);
-        JsonObject item = api.await(api.startBulk(indexes.writeAlias(generation), line.getBytes(UTF_8)))
+        JsonObject item = api.await(indexes.startBulk(generation, line.getBytes(UTF_8)))
                 .require(action)
                 .getJsonArray("items")
                 .getJsonObject(0)
@@ -115,8 +148,8 @@ final class DocumentListing {
         }
     }
 
-    private static JsonObjectBuilder search(JsonObject query, int size) {
-        return JSON.createObjectBuilder(SEARCH).add("query", query).add("size", size);
+    private JsonObjectBuilder search(JsonObject query, int size) {
+        return JSON.createObjectBuilder(SEARCH).add("query", keys.own(query)).add("size", size);
     }
 
     private List<JsonObject> hits(int generation, JsonObjectBuilder search) throws InterruptedException {
@@ -132,11 +165,9 @@ final class DocumentListing {
                 .getValuesAs(JsonObject.class);
     }
 
-    private static boolean isStray(JsonObject hit) {
+    private boolean isStray(JsonObject hit) {
         EntityRef entity = entity(hit);
-        return entity == null
-                || hit.containsKey("_routing")
-                || !hit.getString("_id").equals(DocumentEncoder.id(entity));
+        return entity == null || !keys.isAt(entity, hit);
     }
 
     private static EntityRef stray(JsonObject hit) {

@@ -4,11 +4,15 @@ package dev.fanout.opensearch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /** An event's document, which can be turned into the two lines of a bulk request under several conditions. */
 final class EncodedDocument {
 
-    private final String quotedId;
+    /** The members {@code _id} and {@code routing} of the action line. */
+    private final String address;
+
+    private final @Nullable String routing;
     private final long gateVersion;
     private final boolean tombstone;
     private final long checksum;
@@ -16,8 +20,10 @@ final class EncodedDocument {
     /** The document line from the field after the stamp. */
     private final byte[] rest;
 
-    EncodedDocument(String quotedId, long gateVersion, boolean tombstone, long checksum, byte[] rest) {
-        this.quotedId = quotedId;
+    EncodedDocument(
+            String address, @Nullable String routing, long gateVersion, boolean tombstone, long checksum, byte[] rest) {
+        this.address = address;
+        this.routing = routing;
         this.gateVersion = gateVersion;
         this.tombstone = tombstone;
         this.checksum = checksum;
@@ -30,6 +36,11 @@ final class EncodedDocument {
 
     boolean isTombstone() {
         return tombstone;
+    }
+
+    @Nullable
+    String routing() {
+        return routing;
     }
 
     long checksum() {
@@ -47,17 +58,34 @@ final class EncodedDocument {
         if (stored.version() <= gateVersion) {
             return lines("\"version_type\":\"external_gte\",\"version\":" + gateVersion, gateVersion);
         }
-        return lines(
-                "\"if_seq_no\":" + stored.sequenceNumber() + ",\"if_primary_term\":" + stored.primaryTerm(),
-                stored.version() + 1);
+        return ifUnchanged(stored);
+    }
+
+    /** Returns a write that succeeds if there is no document. */
+    byte[] ifAbsent() {
+        return lines("\"op_type\":\"create\"", 1);
+    }
+
+    /** Returns a write that succeeds if the document is still the one that was read. */
+    byte[] ifUnchanged(StoredDocument stored) {
+        return lines(unchanged(stored), stored.version() + 1);
+    }
+
+    /** Returns a delete that succeeds if the document is still the one that was read. */
+    byte[] deleting(StoredDocument stored) {
+        return ("{\"delete\":{" + address + "," + unchanged(stored) + "}}\n").getBytes(UTF_8);
+    }
+
+    private static String unchanged(StoredDocument stored) {
+        return "\"if_seq_no\":" + stored.sequenceNumber() + ",\"if_primary_term\":" + stored.primaryTerm();
     }
 
     private byte[] lines(String condition, long documentVersion) {
         // A default pipeline expects the user's fields. It could fail on a tombstone, drop it or add data to it.
         String pipeline = tombstone ? ",\"pipeline\":\"_none\"" : "";
         String stamp = new Stamp(gateVersion, documentVersion, checksum).format();
-        byte[] head = ("{\"index\":{\"_id\":" + quotedId + "," + condition + pipeline + "}}\n{\""
-                        + DocumentEncoder.METADATA + "\":{\"" + Stamp.FIELD + "\":\"" + stamp + "\",")
+        byte[] head = ("{\"index\":{" + address + "," + condition + pipeline + "}}\n{\"" + DocumentEncoder.METADATA
+                        + "\":{\"" + Stamp.FIELD + "\":\"" + stamp + "\",")
                 .getBytes(UTF_8);
         byte[] lines = Arrays.copyOf(head, head.length + rest.length);
         System.arraycopy(rest, 0, lines, head.length, rest.length);

@@ -3,6 +3,7 @@ package dev.fanout.opensearch;
 
 import static dev.fanout.opensearch.RestApi.JSON;
 
+import jakarta.json.JsonArray;
 import jakarta.json.JsonException;
 import jakarta.json.JsonObject;
 import jakarta.json.JsonObjectBuilder;
@@ -14,6 +15,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The user's mapping and settings, with the fields and settings that the sink depends on. */
@@ -32,11 +35,20 @@ final class IndexDefinition {
                             "id": {"type": "keyword", "index": false}, "deleted": {"type": "boolean"},
             """ + STAMP + "}}");
 
+    /** Adds the sink's fields, with the name of the sink, to an index that the application manages. */
+    static final JsonObject EXISTING_INDEX_MAPPING = parse(
+            "mapping",
+            "{\"properties\": {\"fanout\": {\"properties\": "
+                    + JSON.createObjectBuilder(METADATA.getJsonObject("properties"))
+                            .add(DocumentKeys.SINK, JSON.createObjectBuilder().add("type", "keyword"))
+                            .build()
+                    + "}}}");
+
     private final JsonObject mapping;
     private final JsonObject settings;
     private final Set<String> fields = new HashSet<>();
 
-    IndexDefinition(String mappingJson, String settingsJson) {
+    IndexDefinition(String mappingJson, String settingsJson, DocumentKeys keys) {
         JsonObject declared = parse("mapping", mappingJson);
         if (declared.containsKey("mappings") || declared.containsKey("settings")) {
             throw new IllegalArgumentException("the mapping is a whole index definition: pass the value of \"mappings\""
@@ -48,7 +60,7 @@ final class IndexDefinition {
         if (properties.keySet().stream().anyMatch(DocumentEncoder::isReserved)) {
             throw new IllegalArgumentException("the mapping declares the reserved field 'fanout': rename the field");
         }
-        unsupported(declared).ifPresent(problem -> {
+        unsupported(declared, keys).ifPresent(problem -> {
             throw new IllegalArgumentException("the mapping " + problem);
         });
         collectFields("", declared);
@@ -67,15 +79,37 @@ final class IndexDefinition {
     }
 
     /** Returns why the sink cannot work with a mapping, and the remedy. */
-    static Optional<String> unsupported(JsonObject mapping) {
-        if (mapping.get("_routing") instanceof JsonObject routing && is(routing.get("required"), true)) {
-            return Optional.of("requires routing, which the sink does not set: remove \"_routing\"");
+    static Optional<String> unsupported(JsonObject mapping, DocumentKeys keys) {
+        if (keys.isCustom() && hidesMetadata(RestApi.object(mapping, "_source"))) {
+            return Optional.of(
+                    "omits 'fanout' from _source, so the sink cannot tell whose a document is: keep that field in \"_source\"");
+        }
+        if (!keys.isRouted()
+                && mapping.get("_routing") instanceof JsonObject routing
+                && is(routing.get("required"), true)) {
+            return Optional.of(
+                    "requires routing, which the sink does not set: set routing(..), or remove \"_routing\"");
         }
         if (is(mapping.get("enabled"), false)) {
             return Optional.of("indexes no field, so the alias cannot hide tombstones: replace \"enabled\": false with"
                     + " \"dynamic\": false");
         }
         return Optional.empty();
+    }
+
+    private static boolean hidesMetadata(JsonObject source) {
+        return is(source.get("enabled"), false)
+                || (source.get("includes") instanceof JsonArray includes
+                        && !includes.isEmpty()
+                        && !matchesMetadata(includes))
+                || (source.get("excludes") instanceof JsonArray excludes && matchesMetadata(excludes));
+    }
+
+    private static boolean matchesMetadata(JsonArray patterns) {
+        return patterns.getValuesAs(JsonString::getString).stream()
+                .map(pattern -> Pattern.quote(pattern).replace("*", "\\E.*\\Q"))
+                .anyMatch(pattern -> Stream.of("fanout", "fanout.tenant", "fanout.type", "fanout.id")
+                        .anyMatch(field -> field.matches(pattern)));
     }
 
     /** OpenSearch also accepts a boolean as a string. */

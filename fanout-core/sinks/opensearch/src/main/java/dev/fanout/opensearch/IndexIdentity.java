@@ -5,6 +5,7 @@ import static dev.fanout.opensearch.DocumentEncoder.METADATA;
 import static dev.fanout.opensearch.RestApi.JSON;
 import static dev.fanout.opensearch.RestApi.object;
 
+import dev.fanout.EntityRef;
 import dev.fanout.OutageException;
 import dev.fanout.opensearch.RestApi.Reply;
 import jakarta.json.JsonArray;
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * _meta} holds the ids of a few documents. Deliveries never remove a document, so if these are gone, another writer has
  * emptied the index, and a counter in {@code _meta} is raised. A marker document would not work: the search alias must
  * hide it, so a delete through the alias would leave it.
+ *
+ * <p>With custom keys, the sample names entities instead of ids, so a changed id or routing function also changes the id.
+ * For an existing index, the sample is in the mapping of the {@link Deletions}.
  */
 final class IndexIdentity {
 
@@ -37,9 +41,31 @@ final class IndexIdentity {
     private final RestApi api;
     private final String index;
 
-    IndexIdentity(RestApi api, String index) {
+    private final String metaIndex;
+    private final int generation;
+    private final DocumentKeys keys;
+    private final StoredDocuments documents;
+    private final DocumentListing listing;
+
+    IndexIdentity(RestApi api, Indexes indexes, int generation, DocumentKeys keys) {
         this.api = api;
-        this.index = index;
+        this.index = indexes.index(generation);
+        Deletions deletions = indexes.deletions();
+        this.metaIndex = deletions == null ? index : deletions.index();
+        this.generation = generation;
+        this.keys = keys;
+        this.documents = new StoredDocuments(api, indexes, keys);
+        this.listing = new DocumentListing(api, indexes, keys);
+    }
+
+    /** Returns the text that stands for an entity or a stray in the sample. Tenants and types have no line break. */
+    String sampleId(EntityRef entity) {
+        if (DocumentListing.isStray(entity)) {
+            return entity.id();
+        }
+        return keys.isCustom()
+                ? entity.tenant() + "\n" + entity.type() + "\n" + entity.id()
+                : DocumentEncoder.id(entity);
     }
 
     /** Returns the id, or {@link #MISSING}. */
@@ -48,11 +74,14 @@ final class IndexIdentity {
         if (reply.isIndexMissing()) {
             return MISSING;
         }
-        JsonObject description = object(reply.require("read " + index), index);
+        JsonObject description = Indexes.description(reply, index);
+        JsonObject holder = metaIndex.equals(index)
+                ? description
+                : Indexes.description(api.send("GET", "/" + metaIndex, null), metaIndex);
         JsonObject settings = object(description, "settings", "index");
         return settings.getString("uuid", "") + ":"
                 + object(settings, "history").getString("uuid", "") + ":"
-                + checkSample(new Meta(object(description, "mappings", "_meta")));
+                + checkSample(new Meta(object(holder, "mappings", "_meta")));
     }
 
     /** Records the first documents, because the index may be emptied before the next {@link #read}. */
@@ -91,18 +120,7 @@ final class IndexIdentity {
     /** Returns how often the index was emptied, and replaces sampled documents that have become tombstones. */
     private int checkSample(Meta meta) throws InterruptedException {
         List<String> live = new ArrayList<>();
-        int missing = 0;
-        for (JsonObject document : get(meta.sample())) {
-            if (document.containsKey("error")) {
-                throw new OutageException(
-                        "OpenSearch could not read from " + index + ": " + new Reply(200, document).errorType(), null);
-            }
-            if (!document.getBoolean("found", false)) {
-                missing++;
-            } else if (!new StoredDocument(document).isTombstone()) {
-                live.add(document.getString("_id"));
-            }
-        }
+        int missing = keys.isCustom() ? findEntities(meta.sample(), live) : findIds(meta.sample(), live);
         if (live.size() >= SUFFICIENT_SAMPLE) {
             return meta.timesEmptied();
         }
@@ -124,6 +142,46 @@ final class IndexIdentity {
         return meta.timesEmptied();
     }
 
+    /** Adds the sampled documents that are live to a list, and returns the number of missing ones. */
+    private int findIds(List<String> sample, List<String> live) throws InterruptedException {
+        int missing = 0;
+        for (JsonObject document : get(sample)) {
+            if (document.containsKey("error")) {
+                throw new OutageException(
+                        "OpenSearch could not read from " + index + ": " + new Reply(200, document).errorType(), null);
+            }
+            if (!document.getBoolean("found", false)) {
+                missing++;
+            } else if (!new StoredDocument(document).isTombstone()) {
+                live.add(document.getString("_id"));
+            }
+        }
+        return missing;
+    }
+
+    /** The same for custom keys. An id from before the keys were customized counts as missing. */
+    private int findEntities(List<String> sample, List<String> live) throws InterruptedException {
+        List<EntityRef> entities = sample.stream()
+                .map(text -> text.split("\n", 3))
+                .filter(parts -> parts.length == 3)
+                .map(parts -> new EntityRef(parts[0], parts[1], parts[2]))
+                .toList();
+        Map<EntityRef, StoredDocument> stored =
+                entities.isEmpty() ? Map.of() : documents.get(generation, entities, false);
+        // Second, because a delete records its version before it removes the document.
+        Map<EntityRef, Long> deleted = documents.deleted(entities);
+        int missing = sample.size() - entities.size();
+        for (EntityRef entity : entities) {
+            StoredDocument document = stored.get(entity);
+            if (document == null || !keys.isAt(entity, document.response()) || document.metadata() == null) {
+                missing += deleted.containsKey(entity) ? 0 : 1;
+            } else if (!document.isTombstone()) {
+                live.add(sampleId(entity));
+            }
+        }
+        return missing;
+    }
+
     private List<JsonObject> get(List<String> ids) throws InterruptedException {
         if (ids.isEmpty()) {
             return List.of();
@@ -138,6 +196,11 @@ final class IndexIdentity {
     }
 
     private List<String> searchLive() throws InterruptedException {
+        if (keys.isCustom()) {
+            return listing.someLive(generation, SAMPLE_SIZE).stream()
+                    .map(this::sampleId)
+                    .toList();
+        }
         JsonObject search = JSON.createObjectBuilder()
                 .add("query", Indexes.WITHOUT_TOMBSTONES)
                 .add("size", SAMPLE_SIZE)
@@ -158,8 +221,8 @@ final class IndexIdentity {
 
     /** Returns null if the mapping cannot be read. That must not fail a write, and {@link #read} reports it. */
     private @Nullable Meta meta() throws InterruptedException {
-        Reply reply = api.send("GET", "/" + index, null);
-        return reply.isOk() ? new Meta(object(reply.body(), index, "mappings", "_meta")) : null;
+        Reply reply = api.send("GET", "/" + metaIndex, null);
+        return reply.isOk() ? new Meta(object(reply.body(), metaIndex, "mappings", "_meta")) : null;
     }
 
     private Reply store(Meta meta, int timesEmptied, List<String> sample) throws InterruptedException {
@@ -168,6 +231,6 @@ final class IndexIdentity {
         JsonObject mapping = JSON.createObjectBuilder()
                 .add("_meta", JSON.createObjectBuilder(meta.all()).add(METADATA, own))
                 .build();
-        return api.send("PUT", "/" + index + "/_mapping", mapping);
+        return api.send("PUT", "/" + metaIndex + "/_mapping", mapping);
     }
 }

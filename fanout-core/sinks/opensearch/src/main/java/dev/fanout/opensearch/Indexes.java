@@ -12,6 +12,7 @@ import jakarta.json.JsonValue;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates, switches and drops the indexes of one sink.
@@ -21,7 +22,7 @@ import java.util.regex.Pattern;
  * {@code assets}, which hides tombstones and records the active generation. Every operation is idempotent, and several
  * nodes may run it at once.
  */
-final class Indexes {
+sealed class Indexes permits ExistingIndex {
 
     static final int NONE = -1;
     static final JsonObject WITHOUT_TOMBSTONES = IndexDefinition.parse("filter", """
@@ -30,9 +31,11 @@ final class Indexes {
     private final RestApi api;
     private final String name;
     private final IndexDefinition definition;
+    private final DocumentKeys keys;
     private final Pattern indexName;
 
-    Indexes(RestApi api, String name, IndexDefinition definition) {
+    Indexes(RestApi api, String name, IndexDefinition definition, DocumentKeys keys) {
+        this.keys = keys;
         this.api = api;
         this.name = name;
         this.definition = definition;
@@ -43,7 +46,17 @@ final class Indexes {
         return name + ".g" + generation;
     }
 
-    String writeAlias(int generation) {
+    /** Returns where the versions of deleted entities are, or null if the index holds tombstone documents. */
+    @Nullable
+    Deletions deletions() {
+        return null;
+    }
+
+    RestApi.Call startBulk(int generation, byte[] lines) {
+        return api.startBulk(writeAlias(generation), true, lines);
+    }
+
+    private String writeAlias(int generation) {
         return index(generation) + ".write";
     }
 
@@ -82,7 +95,7 @@ final class Indexes {
         if (reply.status() == 403 || !(description(reply, index).get("mappings") instanceof JsonObject mapping)) {
             return;
         }
-        Optional<String> problem = IndexDefinition.unsupported(mapping);
+        Optional<String> problem = IndexDefinition.unsupported(mapping, keys);
         if (problem.isPresent()) {
             throw new OutageException(
                     "the mapping of " + index + " " + problem.get() + " in the index template, and rebuild the child",
@@ -184,8 +197,12 @@ final class Indexes {
     }
 
     /** Returns an index's settings and mapping, or nothing if it is missing, which the next write reports. */
-    private static JsonObject description(Reply reply, String index) {
-        return reply.status() == 404 ? JsonValue.EMPTY_JSON_OBJECT : object(reply.require("read " + index), index);
+    static JsonObject description(Reply reply, String index) {
+        if (reply.status() == 404) {
+            return JsonValue.EMPTY_JSON_OBJECT;
+        }
+        JsonObject members = reply.require("read " + index);
+        return object(members, members.size() == 1 ? members.keySet().iterator().next() : index);
     }
 
     /**

@@ -34,7 +34,8 @@ import org.opensearch.client.opensearch.OpenSearchClient;
  * nothing.
  *
  * <p>The sink supports rebuilds in place, blue/green rebuilds and drills, and is its own {@link Inventory}. It is
- * thread-safe and never closes the client.
+ * thread-safe and never closes the client. {@link Builder#id}, {@link Builder#routing} and {@link Builder#existingIndex}
+ * fit it to an existing system.
  */
 public final class OpenSearchSink implements Projection, Inspectable<Projection>, Inventory {
 
@@ -56,10 +57,13 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     private OpenSearchSink(Builder builder, IndexDefinition definition, DocumentEncoder encoder) {
         this.api = new RestApi(builder.client, builder.requestTimeout);
         this.definition = definition;
-        this.indexes = new Indexes(api, builder.name, definition);
+        DocumentKeys keys = encoder.keys();
+        this.indexes = builder.existingIndex == null
+                ? new Indexes(api, builder.name, definition, keys)
+                : new ExistingIndex(api, builder.name, definition, keys, builder.existingIndex);
         this.encoder = encoder;
-        this.documents = new StoredDocuments(api, indexes);
-        this.listing = new DocumentListing(api, indexes);
+        this.documents = new StoredDocuments(api, indexes, keys);
+        this.listing = new DocumentListing(api, indexes, keys);
         this.maxBulkBytes = builder.maxBulkBytes;
         this.nanoTime = builder.nanoTime;
         this.drillEvery = builder.drillEvery;
@@ -80,7 +84,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     }
 
     /**
-     * Returns the id of an entity's document: {@code tenant:type:id}, with {@code %} and {@code :} percent-encoded in
+     * Returns the default id of an entity's document: {@code tenant:type:id}, with {@code %} and {@code :} percent-encoded in
      * the tenant and the type. An id over 512 bytes is replaced by its SHA-256 digest in hexadecimal.
      *
      * <p>A GET by id ignores the alias's filter, so it also finds tombstones. They have {@code fanout.deleted} set.
@@ -145,6 +149,11 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     }
 
     @Override
+    public boolean isSingleGeneration() {
+        return indexes instanceof ExistingIndex;
+    }
+
+    @Override
     public Optional<?> read(int generation, EntityRef entity) throws InterruptedException {
         return documents.read(generation, entity);
     }
@@ -186,7 +195,8 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     @Override
     public void remove(EntityRef entity) throws InterruptedException {
         int generation = indexes.ensureActive();
-        new IndexIdentity(api, indexes.index(generation)).exclude(DocumentListing.documentId(entity));
+        IndexIdentity identity = new IndexIdentity(api, indexes, generation, encoder.keys());
+        identity.exclude(identity.sampleId(entity));
         listing.remove(generation, entity);
     }
 
@@ -203,7 +213,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         Generation(int number, boolean opened) {
             this.number = number;
             this.opened = opened;
-            this.identity = new IndexIdentity(api, indexes.index(number));
+            this.identity = new IndexIdentity(api, indexes, number, encoder.keys());
             BulkOutcomes outcomes = new BulkOutcomes(indexes.index(number), definition);
             this.writer = new BulkWriter(api, indexes, number, encoder, outcomes, conflicts, maxBulkBytes, nanoTime);
         }
@@ -234,6 +244,10 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         @Override
         public Optional<String> storeId() throws InterruptedException {
             openOnce();
+            if (indexes.deletions() != null
+                    && !api.send("GET", "/" + indexes.index(number), null).isIndexMissing()) {
+                indexes.check(number); // an alias may have moved to an index that lacks the sink's fields
+            }
             String id = identity.read();
             if (!id.equals(IndexIdentity.MISSING)) {
                 indexes.check(number); // shows a wrong alias while no event arrives
@@ -257,7 +271,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         private void startSample(List<Event> batch, List<Outcome> outcomes) throws InterruptedException {
             List<String> ids = IntStream.range(0, outcomes.size())
                     .filter(i -> outcomes.get(i).acknowledged() && !batch.get(i).deleted())
-                    .mapToObj(i -> documentId(batch.get(i).entity()))
+                    .mapToObj(i -> identity.sampleId(batch.get(i).entity()))
                     .distinct()
                     .limit(IndexIdentity.SAMPLE_SIZE)
                     .toList();
@@ -273,17 +287,22 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         }
     }
 
-    /** Configures an {@link OpenSearchSink}. The mapping and the document function are required. */
+    /** Configures an {@link OpenSearchSink}. It needs a document function, and a mapping or an existing index. */
     public static final class Builder {
 
         /** A name has no dot, so it cannot equal an index name of another sink. */
         private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9_-]{0,199}");
+
+        private static final Pattern INDEX = Pattern.compile("(?!_|\\.+$)[\\w.@-]{1,255}");
 
         private final OpenSearchClient client;
         private final String name;
         private @Nullable String mapping;
         private String settings = "{}";
         private @Nullable Function<? super Event, ? extends @Nullable Object> document;
+        private @Nullable Function<? super EntityRef, String> id;
+        private @Nullable Function<? super EntityRef, String> routing;
+        private @Nullable String existingIndex;
         private int maxBulkBytes = 5 << 20;
         private LongSupplier nanoTime = System::nanoTime;
         private Duration requestTimeout = Duration.ofSeconds(20);
@@ -330,6 +349,52 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
          */
         public Builder document(Function<? super Event, ? extends @Nullable Object> function) {
             this.document = Objects.requireNonNull(function, "function");
+            return this;
+        }
+
+        /**
+         * Sets each document's {@code _id}. The default is {@link OpenSearchSink#documentId}. An entity whose id another
+         * entity has is parked. To detect that, the sink reads each document before it writes.
+         *
+         * @param function a thread-safe function that always returns the same 1 to 512 bytes for an entity. It gets no
+         *     payload, because a tombstone has none. After a change of the function, rebuild the child
+         * @return this builder
+         */
+        public Builder id(Function<? super EntityRef, String> function) {
+            this.id = Objects.requireNonNull(function, "function");
+            return this;
+        }
+
+        /**
+         * Sets each document's routing, such as {@code EntityRef::tenant}. The default is none. The sink then reads each
+         * document before it writes.
+         *
+         * @param function a function with the same rules as that of {@link #id}
+         * @return this builder
+         */
+        public Builder routing(Function<? super EntityRef, String> function) {
+            this.routing = Objects.requireNonNull(function, "function");
+            return this;
+        }
+
+        /**
+         * Writes to an index that the application manages, instead of creating one. The sink adds the field {@code fanout} to
+         * its mapping, and reads each document before it writes.
+         *
+         * <p>An event replaces or deletes the document that has its entity's id. Verification and a rebuild in place touch
+         * only documents that this sink has written. A delete leaves no tombstone document: its version goes to the index
+         * {@code fanout.<name>.deleted}, which the sink creates. Blue/green rebuilds and drills are refused.
+         *
+         * @param indexOrAlias an index, or an alias of one index without a filter or routing
+         * @return this builder
+         * @throws IllegalArgumentException if the text is not a single name
+         */
+        public Builder existingIndex(String indexOrAlias) {
+            if (!INDEX.matcher(indexOrAlias).matches()) {
+                throw new IllegalArgumentException("invalid index '" + FanoutException.oneLine(indexOrAlias)
+                        + "': name one index or alias, with letters, digits, '.', '-', '_' and '@'");
+            }
+            this.existingIndex = indexOrAlias;
             return this;
         }
 
@@ -383,18 +448,26 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
          * Builds the sink without contacting OpenSearch.
          *
          * @return the sink
-         * @throws IllegalStateException if the mapping or the document function is missing
+         * @throws IllegalStateException if the mapping or the document function is missing, or an existing index is
+         *     combined with a mapping, settings or drills
          * @throws IllegalArgumentException if the mapping or the settings are not JSON objects or use a reserved name, or
-         *     if the mapping requires routing or is disabled
+         *     if the mapping requires routing that is not set or is disabled
          */
         public OpenSearchSink build() {
-            if (mapping == null || document == null) {
-                throw new IllegalStateException("the sink '" + name + "' needs both mapping(..) and document(..)");
+            if (existingIndex != null && (mapping != null || !settings.equals("{}") || !drillEvery.isZero())) {
+                throw new IllegalStateException(
+                        "the sink '" + name
+                                + "' creates no index with existingIndex(..): remove mapping(..), settings(..) and drillEvery(..)");
             }
+            if ((mapping == null && existingIndex == null) || document == null) {
+                throw new IllegalStateException("the sink '" + name
+                        + "' needs both mapping(..) and document(..); existingIndex(..) can replace the mapping");
+            }
+            DocumentKeys keys = new DocumentKeys(id, routing, existingIndex == null ? null : name);
             return new OpenSearchSink(
                     this,
-                    new IndexDefinition(mapping, settings),
-                    new DocumentEncoder(document, client._transport().jsonpMapper()));
+                    new IndexDefinition(mapping == null ? "{}" : mapping, settings, keys),
+                    new DocumentEncoder(document, client._transport().jsonpMapper(), keys));
         }
     }
 }

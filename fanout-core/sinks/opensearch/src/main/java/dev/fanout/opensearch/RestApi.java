@@ -60,6 +60,12 @@ final class RestApi {
     /** A response, or one item of a bulk response. The body is empty if it was not a JSON object. */
     record Reply(int status, JsonObject body) {
 
+        /** Unwraps an item of a bulk response, whose only member is named after the action. */
+        static Reply ofItem(JsonObject item) {
+            JsonObject result = item.values().iterator().next().asJsonObject();
+            return new Reply(result.getInt("status"), result);
+        }
+
         boolean isOk() {
             return status / 100 == 2;
         }
@@ -136,10 +142,15 @@ final class RestApi {
     }
 
     /** Starts a bulk request. With {@code require_alias}, a write to a missing index fails instead of creating it. */
-    Call startBulk(String alias, byte[] lines) {
+    Call startBulk(String target, boolean isAlias, byte[] lines) {
         Map<String, String> query = Map.of(
-                "require_alias", "true", "timeout", timeout.toMillis() + "ms", "filter_path", BULK_RESPONSE_FIELDS);
-        return start("POST", "/" + alias + "/_bulk", query, Body.from(lines, "application/x-ndjson"));
+                "require_alias",
+                String.valueOf(isAlias),
+                "timeout",
+                timeout.toMillis() + "ms",
+                "filter_path",
+                BULK_RESPONSE_FIELDS);
+        return start("POST", "/" + target + "/_bulk", query, Body.from(lines, "application/x-ndjson"));
     }
 
     /** A request in flight, and the {@link System#nanoTime()} at which it times out. */

@@ -6,6 +6,7 @@ import static dev.fanout.opensearch.RestApi.JSON;
 
 import jakarta.json.JsonArray;
 import jakarta.json.JsonObject;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A document as a GET returns it. */
@@ -69,7 +70,9 @@ record StoredDocument(JsonObject response) {
     /** Returns whether this is the given document or a newer one, with the fields that the sink depends on. */
     boolean reflects(EncodedDocument written) {
         Stamp stamp = stamp();
-        if (stamp == null || stamp.gateVersion() < written.gateVersion() || response.containsKey("_routing")) {
+        if (stamp == null
+                || stamp.gateVersion() < written.gateVersion()
+                || !Objects.equals(response.getString("_routing", null), written.routing())) {
             return false;
         }
         return stamp.gateVersion() > written.gateVersion()
@@ -77,7 +80,8 @@ record StoredDocument(JsonObject response) {
                 || isTombstone() == written.isTombstone();
     }
 
-    private @Nullable JsonObject metadata() {
+    @Nullable
+    JsonObject metadata() {
         return response.get("_source") instanceof JsonObject source && source.get(METADATA) instanceof JsonObject own
                 ? own
                 : null;

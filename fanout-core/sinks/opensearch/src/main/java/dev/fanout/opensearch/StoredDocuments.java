@@ -23,8 +23,10 @@ final class StoredDocuments {
 
     private final RestApi api;
     private final Indexes indexes;
+    private final DocumentKeys keys;
 
-    StoredDocuments(RestApi api, Indexes indexes) {
+    StoredDocuments(RestApi api, Indexes indexes, DocumentKeys keys) {
+        this.keys = keys;
         this.api = api;
         this.indexes = indexes;
     }
@@ -32,7 +34,7 @@ final class StoredDocuments {
     /** Returns the document, or its version if the mapping disables {@code _source}. */
     Optional<?> read(int generation, EntityRef entity) throws InterruptedException {
         StoredDocument stored = get(generation, List.of(entity), true).get(entity);
-        if (stored == null || stored.isTombstone()) {
+        if (stored == null || stored.isTombstone() || keys.belongsToAnother(entity, stored)) {
             return Optional.empty();
         }
         JsonObject content = stored.content();
@@ -47,16 +49,29 @@ final class StoredDocuments {
         Map<EntityRef, Long> versions = new HashMap<>();
         for (int from = 0; from < entities.size(); from += DOCUMENTS_PER_REQUEST) {
             List<EntityRef> part = entities.subList(from, Math.min(entities.size(), from + DOCUMENTS_PER_REQUEST));
-            get(generation, part, true)
-                    .forEach((entity, stored) -> versions.put(entity, version(stored, sourceDiffers)));
+            get(generation, part, true).forEach((entity, stored) -> {
+                if (!keys.belongsToAnother(entity, stored)) {
+                    versions.put(entity, version(stored, sourceDiffers));
+                }
+            });
+            deleted(part).forEach(versions::putIfAbsent);
         }
         return versions;
     }
 
-    private static long version(StoredDocument stored, boolean sourceDiffers) {
+    /** Returns the gate versions of the deletes that left no tombstone document. */
+    Map<EntityRef, Long> deleted(List<EntityRef> entities) throws InterruptedException {
+        Deletions deletions = indexes.deletions();
+        return deletions == null ? Map.of() : deletions.versions(entities);
+    }
+
+    private long version(StoredDocument stored, boolean sourceDiffers) {
         Stamp stamp = stored.stamp();
         if (stamp != null) {
             return stored.isIntact(stamp, sourceDiffers) ? stamp.gateVersion() : 0;
+        }
+        if (keys.isCustom()) {
+            return 0;
         }
         // Earlier releases wrote no stamp, but always the other metadata.
         JsonObject content = stored.content();
@@ -68,8 +83,8 @@ final class StoredDocuments {
     /** Returns the documents that exist, either whole or with only the sink's fields. */
     Map<EntityRef, StoredDocument> get(int generation, List<EntityRef> entities, boolean whole)
             throws InterruptedException {
-        JsonArrayBuilder ids = JSON.createArrayBuilder();
-        entities.forEach(entity -> ids.add(DocumentEncoder.id(entity)));
+        JsonArrayBuilder addresses = JSON.createArrayBuilder();
+        entities.forEach(entity -> addresses.add(keys.address(entity)));
         String index = indexes.index(generation);
         Map<String, String> query =
                 Map.of("stored_fields", Stamp.PATH, "_source", whole ? "true" : DocumentEncoder.METADATA);
@@ -77,14 +92,14 @@ final class StoredDocuments {
                         "POST",
                         "/" + index + "/_mget",
                         query,
-                        JSON.createObjectBuilder().add("ids", ids).build())
+                        JSON.createObjectBuilder().add("docs", addresses).build())
                 .require("read from " + index)
                 .getJsonArray("docs");
         Map<EntityRef, StoredDocument> found = new HashMap<>();
         for (int i = 0; i < entities.size(); i++) {
             JsonObject document = documents.getJsonObject(i);
             Reply item = new Reply(200, document);
-            if (document.containsKey("error") && !item.isIndexMissing()) {
+            if (document.containsKey("error") && (!item.isIndexMissing() || keys.sink() != null)) {
                 throw new OutageException("OpenSearch could not read from " + index + ": " + item.errorType(), null);
             }
             if (document.getBoolean("found", false)) {

@@ -3,6 +3,7 @@ package dev.fanout.opensearch;
 
 import static dev.fanout.opensearch.OpenSearchWritesTest.named;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
@@ -10,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
+import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Rebuild;
@@ -79,6 +81,30 @@ class OpenSearchEngineTest {
 
         assertThat(server.search("assets")).containsOnly(entry(PUMP, "pump"));
         assertThat(server.search("assets.g0")).containsOnly(entry(PUMP, "pump"), entry(VALVE, ""));
+    }
+
+    @Test
+    void an_existing_index_is_erased_from_verified_and_rebuilt_only_in_place() throws Exception {
+        server.put("/" + name + "/_doc/foreign", 1, "{\"name\": \"kept\"}");
+        OpenSearchSink sink = start(OpenSearchSink.builder(server.client(), name)
+                .existingIndex(name)
+                .id(EntityRef::id)
+                .document(Event::payload));
+        deliver(rename(PUMP, "pump"), rename(VALVE, "secret"));
+        fanout.erase(VALVE);
+        Drained.await(fanout, LIMIT);
+        assertThat(server.send("GET", "/" + name + "/_doc/valve", null).status())
+                .isEqualTo(404);
+        assertThat(mismatches(sink)).isEmpty();
+
+        assertThatThrownBy(() -> fanout.rebuilds().start(CHILD, Rebuilds.Option.BESIDE))
+                .hasMessageContaining("cannot have a second generation");
+        rebuild();
+        Drained.await(fanout, LIMIT);
+        assertThat(mismatches(sink)).isEmpty();
+        assertThat(server.ok("GET", "/" + name + "/_count", null).getInt("count"))
+                .isEqualTo(2);
+        assertThat(fanout.status().problems()).extracting(Status.Problem::kind).doesNotContain("store_emptied");
     }
 
     @Test

@@ -158,6 +158,11 @@ sealed class BeanProjection implements Projection, TransactionalProjection<Conne
         public void drop(int generation) throws Exception {
             store().drop(generation);
         }
+
+        @Override
+        public boolean isSingleGeneration() {
+            return store().isSingleGeneration();
+        }
     }
 
     private final class InspectableGenerations extends BeanGenerations implements Inspectable<BeanProjection> {

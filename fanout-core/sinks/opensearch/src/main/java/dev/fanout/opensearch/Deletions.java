@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.opensearch;
+
+import static dev.fanout.opensearch.RestApi.JSON;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.OutageException;
+import dev.fanout.opensearch.RestApi.Reply;
+import jakarta.json.JsonArrayBuilder;
+import jakarta.json.JsonObject;
+import jakarta.json.JsonObjectBuilder;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Keeps the versions of deleted entities in a separate index, because the readers of an existing index would see
+ * tombstone documents. Each entry is an empty document whose {@code _version} is the gate version.
+ *
+ * <p>A delete records its version here and then reads the document. A write creates the document and then reads this
+ * index. If the two overlap, at least one sees the other and deletes the document.
+ */
+final class Deletions {
+
+    private final RestApi api;
+    private final String index;
+    private final String writeAlias;
+
+    Deletions(RestApi api, String name) {
+        this.api = api;
+        this.index = "fanout." + name + ".deleted";
+        this.writeAlias = index + ".write";
+    }
+
+    String index() {
+        return index;
+    }
+
+    void ensureIndex() throws InterruptedException {
+        if (api.send("GET", "/" + index, null).isOk()) {
+            return;
+        }
+        Reply reply = api.send("PUT", "/" + index, IndexDefinition.parse("index", """
+                {"settings": {"number_of_shards": 1, "gc_deletes": "-1", "translog.durability": "request"},
+                 "aliases": {"%s": {}}}""".formatted(writeAlias)));
+        if (!reply.errorType().equals("resource_already_exists_exception")) {
+            reply.require("create the index " + index);
+        }
+    }
+
+    void clear() throws InterruptedException {
+        api.send("DELETE", "/" + index, null).require("delete the index " + index);
+        ensureIndex();
+    }
+
+    void record(List<Event> events) throws InterruptedException {
+        StringBuilder lines = new StringBuilder();
+        for (Event event : events) {
+            JsonObjectBuilder target = target(event.entity())
+                    .add("version_type", "external")
+                    .add("version", event.gateVersion())
+                    .add("pipeline", "_none");
+            lines.append(JSON.createObjectBuilder().add("index", target).build())
+                    .append("\n{}\n");
+        }
+        send(lines.toString());
+    }
+
+    void remove(EntityRef entity) throws InterruptedException {
+        send(JSON.createObjectBuilder().add("delete", target(entity)).build() + "\n");
+    }
+
+    /** Returns the gate version of the last delete of each entity that has one. */
+    Map<EntityRef, Long> versions(List<EntityRef> entities) throws InterruptedException {
+        if (entities.isEmpty()) {
+            return Map.of();
+        }
+        JsonArrayBuilder ids = JSON.createArrayBuilder();
+        entities.forEach(entity -> ids.add(DocumentEncoder.id(entity)));
+        List<JsonObject> entries = api.send(
+                        "POST",
+                        "/" + index + "/_mget",
+                        JSON.createObjectBuilder().add("ids", ids).build())
+                .require("read from " + index)
+                .getJsonArray("docs")
+                .getValuesAs(JsonObject.class);
+        Map<EntityRef, Long> versions = new HashMap<>();
+        for (int i = 0; i < entities.size(); i++) {
+            JsonObject entry = entries.get(i);
+            if (entry.containsKey("error")) {
+                throw new OutageException(
+                        "OpenSearch could not read from " + index + ": " + new Reply(200, entry).errorType(), null);
+            }
+            if (entry.getBoolean("found", false)) {
+                versions.put(entities.get(i), new StoredDocument(entry).version());
+            }
+        }
+        return versions;
+    }
+
+    private static JsonObjectBuilder target(EntityRef entity) {
+        return JSON.createObjectBuilder().add("_id", DocumentEncoder.id(entity));
+    }
+
+    private void send(String lines) throws InterruptedException {
+        if (lines.isEmpty()) {
+            return;
+        }
+        String action = "write to " + index;
+        JsonObject response = api.await(api.startBulk(writeAlias, true, lines.getBytes(UTF_8)))
+                .require(action);
+        for (JsonObject item : response.getJsonArray("items").getValuesAs(JsonObject.class)) {
+            Reply reply = Reply.ofItem(item);
+            if (reply.body().containsKey("error") && !reply.isConflict()) {
+                reply.require(action);
+            }
+        }
+    }
+}
