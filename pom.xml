@@ -38,6 +38,7 @@
     <module>fanout-testkit</module>
     <module>fanout-postgres/tests</module>
     <module>fanout-core/micrometer</module>
+    <module>fanout-postgres/documents</module>
     <module>fanout-postgres/console</module>
     <module>fanout-postgres/cli</module>
     <module>fanout-core/sinks/kafka</module>
@@ -177,6 +178,11 @@
       <dependency>
         <groupId>dev.fanout</groupId>
         <artifactId>fanout-opensearch</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
+        <artifactId>fanout-documents</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

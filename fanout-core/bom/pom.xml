@@ -65,6 +65,11 @@
       </dependency>
       <dependency>
         <groupId>dev.fanout</groupId>
+        <artifactId>fanout-documents</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
         <artifactId>fanout-redis</artifactId>
         <version>${project.version}</version>
       </dependency>

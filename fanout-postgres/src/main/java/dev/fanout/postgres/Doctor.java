@@ -170,7 +170,9 @@ public final class Doctor {
         /** No live node runs an attached child. */
         CHILD_NOT_RUN,
         /** A child's oldest unread record is close to the end of the stream's retention. */
-        RETENTION
+        RETENTION,
+        /** Documents have faulty triggers, a lookup without an index, failing documents or a held refresh. */
+        DOCUMENTS
     }
 
     /** How urgent a finding is. */

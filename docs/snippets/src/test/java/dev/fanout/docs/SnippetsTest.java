@@ -28,6 +28,7 @@ class SnippetsTest {
             "docs/examples/spring-shop/src",
             "fanout-core/micrometer/src/test",
             "fanout-postgres/console/src/test",
+            "fanout-postgres/documents/src/test",
             "fanout-core/sinks/kafka/src/test",
             "fanout-core/sinks/opensearch/src/test",
             "fanout-core/sinks/redis/src/test",

@@ -77,6 +77,15 @@ grant select, insert, update, delete on ${schema}.queue_item, ${schema}.queue_fl
 grant select, insert, update, delete on ${schema}.rollup_member, ${schema}.rollup_part to ${roles}_runner;
 grant select on ${schema}.rollup_total to ${roles}_appender;
 
+-- Documents. The role that owns their triggers must be an appender.
+grant select on ${schema}.document_status, ${schema}.document_refreshes, ${schema}.document_failures, ${schema}.document_problems
+   to ${roles}_reader;
+grant select on ${schema}.document_definition, ${schema}.document_id to ${roles}_appender;
+grant insert on ${schema}.document_missed to ${roles}_appender;
+grant select, insert, update, delete on ${schema}.document_definition, ${schema}.document_source, ${schema}.document_warning,
+   ${schema}.document_id, ${schema}.document_failure, ${schema}.document_job, ${schema}.document_page, ${schema}.document_missed
+   to ${roles}_runner;
+
 -- A runner terminates the backend of a dead runner that blocks it. This is allowed within one login role. If runners log in as
 -- different roles, also run:
 -- grant pg_signal_backend to ${roles}_runner.

@@ -20,7 +20,8 @@ public final class Examination {
             Set.of(Check.NOTIFY, Check.LONG_TRANSACTION, Check.VACUUM, Check.CHILD_NOT_RUN);
 
     /** These have nothing to examine until the store is installed. */
-    private static final Set<Check> NEED_STORE = Set.of(Check.SEQUENCES, Check.CHILD_NOT_RUN, Check.RETENTION);
+    private static final Set<Check> NEED_STORE =
+            Set.of(Check.SEQUENCES, Check.CHILD_NOT_RUN, Check.RETENTION, Check.DOCUMENTS);
 
     private final SchemaName schema;
     private final Server server;
@@ -29,6 +30,7 @@ public final class Examination {
     private final SchemaStateChecks schemaState;
     private final VacuumChecks vacuum;
     private final ChildChecks children;
+    private final DocumentCheck documents;
 
     private Examination(Database database, SchemaName schema, Limits limits) throws SQLException {
         this.schema = schema;
@@ -38,6 +40,7 @@ public final class Examination {
         this.schemaState = new SchemaStateChecks(database, server, schema);
         this.vacuum = new VacuumChecks(database, server, limits);
         this.children = new ChildChecks(database, limits);
+        this.documents = new DocumentCheck(database);
     }
 
     public static List<Finding> run(DataSource dataSource, SchemaName schema, Limits limits) {
@@ -79,6 +82,7 @@ public final class Examination {
             case VACUUM -> vacuum::checkTables;
             case CHILD_NOT_RUN -> children::checkNodes;
             case RETENTION -> children::checkRetention;
+            case DOCUMENTS -> documents::check;
         };
     }
 

@@ -51,6 +51,7 @@ record Migration(String version, String script, int checksum) {
         "V20__required_version.sql",
         "V21__table_sizes.sql",
         "V22__history_policies.sql",
+        "V23__documents.sql",
     };
 
     static List<Migration> all() {

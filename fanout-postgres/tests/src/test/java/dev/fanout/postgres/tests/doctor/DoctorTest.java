@@ -162,7 +162,8 @@ class DoctorTest {
                         tuple(Check.SEQUENCES, Severity.UNKNOWN),
                         tuple(Check.SCHEMA_VERSION, Severity.UNKNOWN),
                         tuple(Check.CHILD_NOT_RUN, Severity.UNKNOWN),
-                        tuple(Check.RETENTION, Severity.UNKNOWN));
+                        tuple(Check.RETENTION, Severity.UNKNOWN),
+                        tuple(Check.DOCUMENTS, Severity.UNKNOWN));
         findings.forEach(this::apply);
         try (Fanout<Connection> fanout = Engines.started(source, new Diary())) {
             Engines.append(fanout, "a");

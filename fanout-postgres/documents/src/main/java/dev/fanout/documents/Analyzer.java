@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents;
+
+import static dev.fanout.FanoutException.oneLine;
+
+import dev.fanout.StartRefusedException;
+import dev.fanout.Status;
+import dev.fanout.documents.Catalog.Read;
+import dev.fanout.documents.Catalog.Relation;
+import dev.fanout.documents.Plan.Column;
+import dev.fanout.documents.Plan.Dependency;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Checks a definition against the database, and derives its {@link Plan}. Used once. */
+final class Analyzer {
+
+    private final Definition definition;
+    private final Sql sql;
+    private final Catalog catalog;
+    private final Map<String, Dependency> dependencies = new TreeMap<>();
+    private final Map<Relation, Map<String, List<Column>>> watched = new LinkedHashMap<>();
+    private final Set<String> unindexed = new TreeSet<>();
+
+    /** The part of the definition that is being checked, for error messages. */
+    private String subject = "the query";
+
+    Analyzer(Definition definition, Sql sql, Connection tx) {
+        this.definition = definition;
+        this.sql = sql;
+        this.catalog = new Catalog(sql, tx);
+    }
+
+    /** Returns the plan, or throws {@link StartRefusedException} with the first fault. */
+    Plan analyze() throws SQLException {
+        try {
+            return plan();
+        } catch (SQLException e) {
+            if (Failures.isTransient(e)) {
+                throw e;
+            }
+            String remedy = "42501".equals(e.getSQLState()) ? "grant that privilege to the role" : "correct it";
+            throw new StartRefusedException(
+                    "documents " + definition.name + ": " + subject + " fails: " + Failures.describe(e) + "; " + remedy,
+                    e);
+        }
+    }
+
+    private Plan plan() throws SQLException {
+        Plan.Source source;
+        List<Read> reads;
+        if (definition.view != null) {
+            subject = "view " + oneLine(definition.view);
+            Relation view = relation("view", definition.view);
+            source = source(view.qualified());
+            reads = catalog.reads(view);
+        } else {
+            String query = Objects.requireNonNull(definition.query);
+            source = source(Sql.subquery(Sql.withoutParameters(query)));
+            reads = catalog.reads(query);
+        }
+        for (Definition.Table table : definition.tables) {
+            watch(table, source);
+        }
+        for (Definition.Events events : definition.events) {
+            add(definition.eventChild(events), "stream " + events.stream(), events.lookup(), 1, source);
+        }
+        requireWatched(reads);
+
+        List<Triggers> triggers = triggers(reads);
+        Set<String> relations = new TreeSet<>();
+        reads.stream().filter(Read::isRelation).forEach(read -> relations.add(read.name()));
+        watched.keySet().forEach(table -> relations.add(table.qualified()));
+        List<Long> functions =
+                reads.stream().filter(read -> !read.isRelation()).map(Read::oid).toList();
+        return new Plan(
+                source,
+                Map.copyOf(dependencies),
+                triggers,
+                fingerprint(source, reads),
+                warnings(reads),
+                List.copyOf(relations),
+                functions,
+                catalog.stamp(List.copyOf(relations), functions));
+    }
+
+    private Plan.Source source(String from) throws SQLException {
+        List<Column> columns = catalog.columns(from, 0);
+        List<Column> id = new ArrayList<>();
+        for (String name : definition.idColumns) {
+            id.add(column(columns, name, subject, "select it, or call idColumns(..)"));
+        }
+        if (definition.loader == null) {
+            Column document = column(columns, "document", subject, "select the JSON under that name");
+            if (!document.type().matches("jsonb?")) {
+                throw definition.refused("column document of " + subject + " has the type " + oneLine(document.type())
+                        + "; build it with jsonb_build_object, or cast it to jsonb");
+            }
+        }
+        return new Plan.Source(from, id, Catalog.find(columns, "tenant").isPresent(), definition.loader == null);
+    }
+
+    private void watch(Definition.Table table, Plan.Source source) throws SQLException {
+        String what = "table " + oneLine(table.name());
+        subject = what;
+        Relation relation = relation("table", table.name());
+        if (!relation.kind().matches("[rp]")) {
+            throw definition.refused(oneLine(table.name()) + " is not a table, so it cannot have triggers;"
+                    + " watch the tables that it reads, or name it in unwatched(..)");
+        }
+        List<Column> columns = catalog.columns(relation);
+        List<Column> key = table.columns().stream()
+                .map(name -> column(columns, name, what, "correct the name"))
+                .toList();
+        if (table.lookup() == null) {
+            requireIdTypes(key, source, what, "select the key unchanged as the id, or add a lookup");
+        }
+        String name = Keys.name(relation.name(), relation.qualified() + Catalog.names(key) + table.lookup());
+        watched.computeIfAbsent(relation, unused -> new TreeMap<>()).put(name, key);
+        add(name, what, table.lookup(), key.size(), source);
+    }
+
+    private void add(String name, String owner, @Nullable String lookup, int width, Plan.Source source)
+            throws SQLException {
+        if (lookup == null) {
+            dependencies.put(name, Dependency.DIRECT);
+            return;
+        }
+        subject = "the lookup of " + owner;
+        String from = Sql.subquery(lookup);
+        int parameters = catalog.parameters(from);
+        if (parameters == 0 || parameters % width != 0) {
+            throw definition.refused(subject + " has " + parameters + " parameters; give it one array for each of the "
+                    + width + " key columns, as in: where brand_id = any(?)");
+        }
+        requireIdTypes(catalog.columns(from, parameters), source, subject, "select the ids of the affected documents");
+        int columns = source.id().size();
+        String id = Keys.expression(
+                IntStream.range(0, columns).mapToObj(i -> "l.c" + i).toList());
+        String query = "select " + id + " as id from " + from + " l (" + Catalog.aliases(columns, "c%s") + ") where "
+                + id + " is not null";
+        List<String> scans = catalog.scans("select * from " + from + " l", parameters);
+        if (!scans.isEmpty()) {
+            unindexed.add(subject + " reads all of " + oneLine(String.join(", ", scans)));
+        }
+        dependencies.put(name, new Dependency(name, query, width, parameters));
+    }
+
+    /** A key of another type would never match an id, and its changes would go unnoticed. */
+    private void requireIdTypes(List<Column> key, Plan.Source source, String what, String remedy) {
+        if (!key.stream()
+                .map(Column::category)
+                .toList()
+                .equals(source.id().stream().map(Column::category).toList())) {
+            throw definition.refused(
+                    what + " gives " + types(key) + ", but the id is " + types(source.id()) + "; " + remedy);
+        }
+    }
+
+    private static String types(List<Column> columns) {
+        return oneLine(columns.stream()
+                .map(column -> column.name() + " " + column.type())
+                .toList()
+                .toString());
+    }
+
+    /** A definition that relies on events alone has no triggers to compare with. */
+    private void requireWatched(List<Read> reads) throws SQLException {
+        subject = "unwatched(..)";
+        Set<Long> covered = new HashSet<>();
+        watched.keySet().forEach(table -> covered.add(table.oid()));
+        for (String name : definition.unwatched) {
+            Optional<Relation> relation = catalog.relation(name);
+            relation.ifPresent(table -> covered.add(table.oid()));
+            if (relation.isEmpty() && reads.stream().noneMatch(read -> isFunction(read, name))) {
+                throw definition.refused("unwatched(..) names " + oneLine(name)
+                        + ", which is neither a table nor a function of the query; correct the name");
+            }
+        }
+        List<String> missing = reads.stream()
+                .filter(read -> read.holdsRows() && !covered.contains(read.oid()))
+                .map(Read::name)
+                .toList();
+        if (!missing.isEmpty() && !definition.tables.isEmpty()) {
+            throw definition.refused("the query reads " + oneLine(String.join(", ", missing))
+                    + ", whose changes would be missed; add table(..) for each, or unwatched(..) if it never changes");
+        }
+    }
+
+    private static boolean isFunction(Read read, String name) {
+        return !read.isRelation() && (name.equals(read.name()) || name.endsWith("." + read.name()));
+    }
+
+    /** A loader or a function may read any column, so all are watched unless the definition names them. */
+    private List<Triggers> triggers(List<Read> reads) throws SQLException {
+        subject = "columns(..)";
+        Map<Relation, List<String>> named = new HashMap<>();
+        for (Map.Entry<String, List<String>> entry : definition.columns.entrySet()) {
+            Relation table = relation("table", entry.getKey());
+            if (!watched.containsKey(table)) {
+                throw definition.refused(
+                        "columns(..) names " + oneLine(entry.getKey()) + "; also add table(..) for it");
+            }
+            List<Column> all = catalog.columns(table);
+            named.put(
+                    table,
+                    entry.getValue().stream()
+                            .map(name -> column(all, name, "table " + oneLine(entry.getKey()), "correct the name")
+                                    .name())
+                            .toList());
+        }
+        boolean opaque = definition.loader != null
+                || reads.stream().anyMatch(read -> read.kind().equals("function"));
+        List<Triggers> triggers = new ArrayList<>();
+        for (Map.Entry<Relation, Map<String, List<Column>>> entry : watched.entrySet()) {
+            Relation table = entry.getKey();
+            Optional<Read> read = reads.stream()
+                    .filter(each -> each.isRelation() && each.oid() == table.oid())
+                    .findFirst();
+            Set<String> columns = new TreeSet<>(read.map(Read::columns).orElse(List.of()));
+            if (named.containsKey(table)) {
+                columns.addAll(named.get(table));
+            } else if (opaque || read.isEmpty()) {
+                catalog.columns(table).forEach(column -> columns.add(column.name()));
+            }
+            triggers.add(new Triggers(
+                    definition.name,
+                    sql.schema(),
+                    table.schema(),
+                    table.name(),
+                    table.byRow(),
+                    entry.getValue(),
+                    List.copyOf(columns)));
+        }
+        return triggers;
+    }
+
+    private String fingerprint(Plan.Source source, List<Read> reads) {
+        List<String> parts = new ArrayList<>(List.of(definition.revision, source.from(), types(source.id())));
+        reads.forEach(read -> parts.add(read.name() + read.body() + read.columns()));
+        dependencies.forEach((name, dependency) -> parts.add(name + dependency.lookup()));
+        return Keys.hash(String.join("\n", parts), 16);
+    }
+
+    private List<Status.Problem> warnings(List<Read> reads) {
+        List<Status.Problem> warnings = new ArrayList<>();
+        if (!unindexed.isEmpty()) {
+            warnings.add(warning(
+                    "document_lookup",
+                    String.join("; ", unindexed),
+                    "Create an index that starts with the column that the lookup searches or joins."));
+        }
+        List<String> functions = reads.stream()
+                .filter(read -> read.kind().equals("function"))
+                .filter(read -> definition.unwatched.stream().noneMatch(name -> isFunction(read, name)))
+                .map(Read::name)
+                .toList();
+        if (!functions.isEmpty() && !definition.tables.isEmpty()) {
+            warnings.add(warning(
+                    "document_function",
+                    "the query calls " + oneLine(String.join(", ", functions))
+                            + ", which may read tables that are not watched",
+                    "Add table(..) for each table that the function reads, and name the function in unwatched(..)."));
+        }
+        return warnings;
+    }
+
+    private Status.Problem warning(String kind, String cause, String remedy) {
+        return new Status.Problem(
+                kind,
+                definition.name,
+                Status.Severity.WARNING,
+                "Documents " + definition.name + ": " + cause + ".",
+                remedy);
+    }
+
+    private Relation relation(String kind, String name) throws SQLException {
+        return catalog.relation(name)
+                .orElseThrow(() -> definition.refused(kind + " " + oneLine(name)
+                        + " does not exist; create it first, or write the name as in SQL, with its schema and quotes"));
+    }
+
+    private Column column(List<Column> columns, String name, String owner, String remedy) {
+        return Catalog.find(columns, name)
+                .orElseThrow(() -> definition.refused(owner + " has no column " + oneLine(name) + ", only "
+                        + Catalog.names(columns) + "; " + remedy));
+    }
+}

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents;
+
+import dev.fanout.Applied;
+import dev.fanout.Fanout;
+import dev.fanout.StartRefusedException;
+import dev.fanout.StoreUnavailableException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link Documents} of one engine. They run while the engine is started, and need no closing. Thread-safe.
+ *
+ * <p>Each method uses connections of its own. A refresh is stored when its method returns, needs the runner role, and runs
+ * in the background on any node that declares the documents.
+ */
+public final class DocumentStream {
+
+    /**
+     * The state of a definition, as in the view {@code document_status}.
+     *
+     * @param documents the number of documents that exist
+     * @param changes the published changes and events that are not yet resolved
+     * @param late the age of the oldest change that has not reached all its documents
+     * @param backfilled whether a complete refresh has ever finished
+     * @param refreshes the number of unfinished backfills, refreshes and large changes
+     * @param refreshDone how many documents those have loaded
+     * @param refreshTotal how many documents those that have started will load in all
+     * @param heldDeletions the deletions that wait for {@link DocumentStream#confirmDeletions()}
+     * @param failing the number of documents that cannot be loaded or appended
+     */
+    public record State(
+            long documents,
+            long changes,
+            Duration late,
+            boolean backfilled,
+            long refreshes,
+            long refreshDone,
+            long refreshTotal,
+            long heldDeletions,
+            long failing) {}
+
+    private final Context context;
+
+    DocumentStream(Context context) {
+        this.context = context;
+    }
+
+    /** {@return the name of the stream and of the entity type} */
+    public String name() {
+        return context.name();
+    }
+
+    /**
+     * Checks the definition against the database, and installs the triggers if that was requested. Call it after the
+     * application's migrations, and before {@link Fanout#start()}. If the database is unreachable, both happen later, and a
+     * fault then shows in the status.
+     *
+     * @param fanout the engine of the builder that was passed to {@link Documents#declare}
+     * @throws StartRefusedException if the definition does not fit the database
+     * @throws IllegalStateException if it is open in another engine
+     */
+    public void open(Fanout<Connection> fanout) {
+        context.bind(Objects.requireNonNull(fanout, "fanout"));
+        try {
+            context.plan();
+        } catch (RuntimeException e) {
+            if (e instanceof StartRefusedException || !Failures.isTransient(e)) {
+                throw e;
+            }
+        }
+    }
+
+    /**
+     * Reads the backlog, the progress of refreshes and the number of failing documents.
+     *
+     * @return the state; all zero until a node has run the definition
+     * @throws StoreUnavailableException if the database is unreachable
+     */
+    public State state() {
+        return context
+                .call(tx -> Sql.query(
+                        tx,
+                        context.sql().get("read-status"),
+                        row -> new State(
+                                row.getLong(1),
+                                row.getLong(2),
+                                Duration.ofMillis(row.getLong(3)),
+                                row.getBoolean(4),
+                                row.getLong(5),
+                                row.getLong(6),
+                                row.getLong(7),
+                                row.getLong(8),
+                                row.getLong(9)),
+                        name()))
+                .stream()
+                .findFirst()
+                .orElse(new State(0, 0, Duration.ZERO, false, 0, 0, 0, 0, 0));
+    }
+
+    /**
+     * Lists the documents that cannot be loaded or appended. They keep their previous content, and are retried.
+     *
+     * @param limit the maximum number, at least 1
+     * @return the cause by id, most recent first
+     * @throws IllegalArgumentException if the limit is not positive
+     */
+    public Map<String, String> failures(int limit) {
+        if (limit < 1) {
+            throw new IllegalArgumentException("limit " + limit + "; use at least 1");
+        }
+        Map<String, String> failures = new LinkedHashMap<>();
+        context.call(tx -> Sql.query(
+                        tx,
+                        context.sql().get("read-failures"),
+                        row -> Map.entry(row.getString(1), row.getString(2)),
+                        name(),
+                        limit))
+                .forEach(failure -> failures.put(failure.getKey(), failure.getValue()));
+        return Collections.unmodifiableMap(failures);
+    }
+
+    /** Loads all documents again, appends those that differ, and deletes those that the query no longer returns. */
+    public void refresh() {
+        request(null, null, false);
+    }
+
+    /**
+     * Loads some documents again.
+     *
+     * @param ids their {@linkplain Documents#id ids}
+     */
+    public void refresh(Collection<?> ids) {
+        request(texts(ids), null, false);
+    }
+
+    /**
+     * Loads the documents again whose row meets a condition.
+     *
+     * @param condition SQL over the columns of the view or query, such as {@code id < 1000}. It runs as written, so never
+     *     build it from untrusted input
+     * @throws IllegalArgumentException if the condition is not valid SQL
+     */
+    public void refreshWhere(String condition) {
+        String ids = context.plan().source().ids(Objects.requireNonNull(condition, "condition"));
+        context.call(tx -> {
+            try {
+                return Sql.texts(tx, ids + " limit 0");
+            } catch (SQLException e) {
+                if (Failures.isTransient(e)) {
+                    throw e;
+                }
+                throw new IllegalArgumentException(
+                        "documents " + name() + ": the condition fails: " + Failures.describe(e)
+                                + "; use the columns of the view or query",
+                        e);
+            }
+        });
+        request(null, condition, false);
+    }
+
+    /** Appends all documents again, changed or not. The new versions repair a store that rejects a version it has seen. */
+    public void republish() {
+        request(null, null, true);
+    }
+
+    /**
+     * Appends some documents again, changed or not.
+     *
+     * @param ids their {@linkplain Documents#id ids}
+     */
+    public void republish(Collection<?> ids) {
+        request(texts(ids), null, true);
+    }
+
+    /**
+     * Lets the refreshes continue that exceeded the {@linkplain Documents#deletionLimit deletion limit}. Each document is
+     * loaded once more before it is deleted.
+     *
+     * @return the number of deletions that were held
+     */
+    public long confirmDeletions() {
+        return context.call(tx -> Sql.query(tx, context.sql().get("confirm-deletions"), row -> row.getLong(1), name()))
+                .get(0);
+    }
+
+    /**
+     * Waits until a child has applied the effects of all changes that were committed before this call. Does not wait for a
+     * backfill or a refresh.
+     *
+     * @param child a child of the documents' stream, or of a stream below it
+     * @param timeout the maximum time to wait, while the database responds
+     * @return {@code APPLIED}, {@code TIMED_OUT} or {@code REBUILDING}; or {@code PARKED} if the child has caught up but any
+     *     document is failing or parked
+     * @throws IllegalArgumentException if the child does not read these documents
+     * @throws StoreUnavailableException if the database is unreachable
+     */
+    public Applied awaitApplied(String child, Duration timeout) {
+        return waiter(child, timeout).all();
+    }
+
+    /**
+     * Waits until a child has one document as it results from the changes that were committed before this call.
+     *
+     * @param child a declared child of the documents' stream, or of a stream below it
+     * @param id the document's {@linkplain Documents#id id}
+     * @param timeout the maximum time to wait, while the database responds
+     * @return the result; {@code PARKED} also if the document is failing, and {@code FILTERED} also if it never existed
+     * @throws IllegalArgumentException if the child does not read these documents
+     * @throws StoreUnavailableException if the database is unreachable
+     */
+    public Applied awaitApplied(String child, Object id, Duration timeout) {
+        return waiter(child, timeout).one(id.toString());
+    }
+
+    @Override
+    public String toString() {
+        return "documents " + name();
+    }
+
+    private Waiter waiter(String child, Duration timeout) {
+        return new Waiter(context, Objects.requireNonNull(child, "child"), Objects.requireNonNull(timeout, "timeout"));
+    }
+
+    private void request(@Nullable List<String> ids, @Nullable String condition, boolean force) {
+        context.call(tx -> {
+            new Jobs(context, tx).request(ids, condition, force);
+            return true;
+        });
+    }
+
+    private static List<String> texts(Collection<?> ids) {
+        return ids.stream().map(Object::toString).distinct().toList();
+    }
+}

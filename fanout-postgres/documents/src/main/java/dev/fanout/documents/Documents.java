@@ -1,0 +1,437 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents;
+
+import dev.fanout.Event;
+import dev.fanout.FanoutBuilder;
+import dev.fanout.FanoutException;
+import dev.fanout.HistoryPolicy;
+import dev.fanout.StartRefusedException;
+import dev.fanout.StreamSpec;
+import dev.fanout.postgres.SqlFailedException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Defines JSON documents by a query over the application's tables. fanout publishes them to a stream, and publishes a
+ * document again whenever a change to the tables changes its content. Immutable: each modifying method returns a copy.
+ *
+ * <pre>{@code
+ * FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(dataSource));
+ * DocumentStream products = Documents.of("product")
+ *         .view("product_search")
+ *         .table("product", "id")
+ *         .table("brand", "id", "select id from product where brand_id = any(?)")
+ *         .installTriggers()
+ *         .declare(builder);
+ * Fanout<Connection> fanout = builder.child("search", c -> c.of("product").selfGated(sink)).build();
+ * products.open(fanout);
+ * fanout.start();
+ * }</pre>
+ *
+ * <p>A document is an entity whose type is the definition's name. Each event has the type {@code <name>.saved} and the
+ * whole document as its payload, or is a tombstone of type {@code <name>.deleted}.
+ */
+public final class Documents {
+
+    private static final int MAX_NAME = 60;
+    private static final int MAX_PAGE_SIZE = 10_000;
+    private static final Duration CHANGES_RETENTION = Duration.ofDays(1);
+
+    private final Definition definition;
+
+    /** Builds documents in Java, for example with JPA or jOOQ. Must be thread-safe. */
+    @FunctionalInterface
+    public interface Loader {
+
+        /**
+         * Loads a batch of documents. It must read the current rows of the primary, not a cache, a replica or an older
+         * transaction, and must return the same text for the same rows.
+         *
+         * @param ids the ids, as text; never empty
+         * @param tx a READ COMMITTED transaction, which must not be ended. Using it is optional
+         * @return each id's document: a {@code String} is JSON text, and the engine's codec encodes any other object. A
+         *     document that is absent or null is deleted
+         * @throws Exception to have the batch split until the failing document is found and reported. An {@link
+         *     dev.fanout.OutageException} or a lost connection repeats the whole batch instead
+         */
+        Map<String, ?> load(List<String> ids, Connection tx) throws Exception;
+    }
+
+    private Documents(Definition definition) {
+        this.definition = definition;
+    }
+
+    /**
+     * Starts a definition.
+     *
+     * @param name the name of the stream and of the entity type; up to 60 letters, digits, '.', '_', ':' or '-'
+     * @return a definition without a query
+     * @throws IllegalArgumentException if the name is invalid
+     */
+    public static Documents of(String name) {
+        if (StreamSpec.named(name).name().length() > MAX_NAME) {
+            throw new IllegalArgumentException(
+                    "documents " + name + ": use a name of at most " + MAX_NAME + " characters");
+        }
+        return new Documents(new Definition(name));
+    }
+
+    /**
+     * Returns the id of a document, or the key of a row, from the values of its columns.
+     *
+     * @param values the value of each column; {@code toString()} must give the text that PostgreSQL prints
+     * @return the text of a single value. Several are joined by colons, with {@code %3A} for a colon and {@code %25} for
+     *     a percent sign
+     */
+    public static String id(Object... values) {
+        return Keys.join(Arrays.stream(values).map(Object::toString).toList());
+    }
+
+    /** {@return the name of the stream and of the entity type} */
+    public String name() {
+        return definition.name;
+    }
+
+    /**
+     * Loads the documents from a view.
+     *
+     * @param view the name as in SQL, optionally with a schema. It has one row per document, with the columns {@code id},
+     *     {@code document} (json or jsonb) and optionally {@code tenant}
+     * @return the definition
+     * @throws IllegalArgumentException if there already is a view, query or loader
+     */
+    public Documents view(String view) {
+        requireNoSource();
+        return with(copy -> copy.view = text("view", view));
+    }
+
+    /**
+     * Loads the documents with a query. The role needs the TEMPORARY privilege, with which fanout finds the tables and
+     * columns that the query reads.
+     *
+     * @param query a SELECT without parameters, with the columns of a {@linkplain #view view}
+     * @return the definition
+     * @throws IllegalArgumentException if there already is a view, query or loader
+     */
+    public Documents query(String query) {
+        requireNoSource();
+        return with(copy -> copy.query = text("query", query));
+    }
+
+    /**
+     * Loads the documents in Java. fanout cannot see what a loader reads, so it watches {@linkplain #columns all
+     * columns}, and notices changed code only by a new {@linkplain #revision revision}.
+     *
+     * @param ids a SELECT of all documents, with the column {@code id} and optionally {@code tenant}
+     * @param loader builds the documents whose ids the query returns
+     * @return the definition
+     * @throws IllegalArgumentException if there already is a view, query or loader
+     */
+    public Documents loader(String ids, Loader loader) {
+        Objects.requireNonNull(loader, "loader");
+        return query(ids).with(copy -> copy.loader = loader);
+    }
+
+    /**
+     * Names the columns of the view or query that identify a document, across all tenants. The default is {@code id}.
+     *
+     * @param columns one column, or those of a {@linkplain #id composite key}
+     * @return the definition
+     */
+    public Documents idColumns(String... columns) {
+        return with(copy -> copy.idColumns = texts("idColumns", List.of(columns)));
+    }
+
+    /**
+     * Watches a table whose rows hold a document's id.
+     *
+     * @param table the name as in SQL, optionally with a schema
+     * @param column the column with the id
+     * @return the definition
+     */
+    public Documents table(String table, String column) {
+        return table(table, List.of(column));
+    }
+
+    /**
+     * Watches a table whose rows hold a document's composite id.
+     *
+     * @param table the name as in SQL, optionally with a schema
+     * @param columns the columns with the id, in the order of {@link #idColumns}
+     * @return the definition
+     */
+    public Documents table(String table, List<String> columns) {
+        return watch(table, columns, null);
+    }
+
+    /**
+     * Watches a table whose rows lead to documents through a query. Watch a table once for each way in which documents
+     * use it.
+     *
+     * @param table the name as in SQL, optionally with a schema
+     * @param column the column whose old and new values are looked up
+     * @param lookup selects the affected ids, as in {@code select id from product where brand_id = any(?)}. Each parameter
+     *     is the array of values. It must not read the changed row, which may be gone
+     * @return the definition
+     */
+    public Documents table(String table, String column, String lookup) {
+        return table(table, List.of(column), lookup);
+    }
+
+    /**
+     * Watches a table with a composite key whose rows lead to documents through a query.
+     *
+     * @param table the name as in SQL, optionally with a schema
+     * @param columns the columns whose old and new values are looked up
+     * @param lookup selects the affected ids. It has one array parameter per column, as in {@code where (a, b) in (select *
+     *     from unnest(?::int[], ?::text[]))}; further parameters repeat the columns
+     * @return the definition
+     */
+    public Documents table(String table, List<String> columns, String lookup) {
+        return watch(table, columns, text("lookup", lookup));
+    }
+
+    /**
+     * Loads documents again after the application's own events, with or without triggers.
+     *
+     * @param stream a stream that the builder declares
+     * @param ids returns the {@linkplain #id ids} that an event may have changed, also for a tombstone. If it throws, the
+     *     event is retried and parked
+     * @return the definition
+     * @throws IllegalArgumentException if the stream is already a source of this definition
+     */
+    public Documents events(String stream, Function<Event, ? extends Collection<?>> ids) {
+        return follow(stream, ids, null);
+    }
+
+    /**
+     * Loads documents again after events that lead to them through a query.
+     *
+     * @param stream a stream that the builder declares
+     * @param keys returns the values to look up
+     * @param lookup selects the affected ids; each parameter is the array of values
+     * @return the definition
+     * @throws IllegalArgumentException if the stream is already a source of this definition
+     */
+    public Documents events(String stream, Function<Event, ? extends Collection<?>> keys, String lookup) {
+        return follow(stream, keys, text("lookup", lookup));
+    }
+
+    /**
+     * Lets the query read tables without triggers, or call functions that fanout cannot look into.
+     *
+     * @param names tables that never change or that {@linkplain #events events} cover, and functions that read no other
+     *     tables than the watched ones
+     * @return the definition
+     */
+    public Documents unwatched(String... names) {
+        return with(copy -> copy.unwatched.addAll(texts("unwatched", List.of(names))));
+    }
+
+    /**
+     * Names the columns of a watched table that a loader or a function reads. Updates of other columns then cause no work.
+     * fanout adds the key columns and those that the view or query reads itself.
+     *
+     * @param table a watched table
+     * @param columns its columns
+     * @return the definition
+     */
+    public Documents columns(String table, String... columns) {
+        return with(copy -> copy.columns.put(text("table", table), texts("columns", List.of(columns))));
+    }
+
+    /**
+     * Installs missing and outdated triggers in {@link DocumentStream#open}, which needs a role that owns the tables. By
+     * default you install {@link #triggerSql} yourself.
+     *
+     * @return the definition
+     */
+    public Documents installTriggers() {
+        return with(copy -> copy.installTriggers = true);
+    }
+
+    /**
+     * Labels the version of a loader. A new label refreshes all documents, as a changed view or query does.
+     *
+     * @param revision any text; empty by default
+     * @return the definition
+     */
+    public Documents revision(String revision) {
+        return with(copy -> copy.revision = Objects.requireNonNull(revision, "revision"));
+    }
+
+    /**
+     * Sets how many documents one query loads. An ordinary change waits for at most one page of a refresh.
+     *
+     * @param documents 1 to 10,000; the default is 500
+     * @return the definition
+     * @throws IllegalArgumentException if the number is out of range
+     */
+    public Documents pageSize(int documents) {
+        require(documents >= 1 && documents <= MAX_PAGE_SIZE, "pageSize " + documents + "; use 1 to " + MAX_PAGE_SIZE);
+        return with(copy -> copy.pageSize = documents);
+    }
+
+    /**
+     * Limits the rate of backfills, refreshes and large changes. By default only a lagging child slows them down.
+     *
+     * @param documentsPerSecond at least 1
+     * @return the definition
+     * @throws IllegalArgumentException if the number is not positive
+     */
+    public Documents refreshRate(int documentsPerSecond) {
+        require(documentsPerSecond >= 1, "refreshRate " + documentsPerSecond + "; use at least 1");
+        return with(copy -> copy.refreshRate = documentsPerSecond);
+    }
+
+    /**
+     * Sets the share of all documents that a refresh may delete without {@linkplain DocumentStream#confirmDeletions
+     * confirmation}. It may always delete up to ten, unless no document would remain.
+     *
+     * @param share 0 to 1; the default is 0.1, and 1 never asks
+     * @return the definition
+     * @throws IllegalArgumentException if the share is out of range
+     */
+    public Documents deletionLimit(double share) {
+        require(share >= 0 && share <= 1, "deletionLimit " + share + "; use 0 to 1");
+        return with(copy -> copy.deletionLimit = share);
+    }
+
+    /**
+     * Configures the stream of documents.
+     *
+     * @param spec changes the default, which has one partition and the history policy {@code latest}
+     * @return the definition
+     */
+    public Documents stream(UnaryOperator<StreamSpec> spec) {
+        return with(copy -> copy.stream = Objects.requireNonNull(spec, "spec"));
+    }
+
+    /**
+     * Names fanout's schema, which must be that of the store.
+     *
+     * @param schema the schema; the default is {@code fanout}
+     * @return the definition
+     * @throws IllegalArgumentException if the name is invalid
+     */
+    public Documents schema(String schema) {
+        require(
+                text("schema", schema).matches("[a-z_][a-z0-9_]{0,62}"),
+                "invalid schema '" + FanoutException.oneLine(schema) + "'; use the name that the store has");
+        return with(copy -> copy.schema = schema);
+    }
+
+    /**
+     * Returns the SQL that creates or updates the triggers, for a migration tool. It can run repeatedly, and before
+     * fanout's schema exists.
+     *
+     * @param dataSource a database with the tables and the view; nothing in it is changed
+     * @return the statements
+     * @throws StartRefusedException if the definition does not fit the database
+     * @throws SqlFailedException if the database cannot be read
+     */
+    public String triggerSql(DataSource dataSource) {
+        definition.requireComplete();
+        try (Connection tx = dataSource.getConnection()) {
+            tx.setAutoCommit(false);
+            try {
+                return new Analyzer(definition, new Sql(definition.schema), tx)
+                        .analyze().triggers().stream().map(Triggers::script).collect(Collectors.joining("\n"));
+            } finally {
+                tx.rollback();
+            }
+        } catch (SQLException e) {
+            throw new SqlFailedException("reading the tables of documents " + name(), e);
+        }
+    }
+
+    /**
+     * Declares the stream of documents, and the streams and children that maintain it. Their names start with {@code
+     * <name>.}. Call {@link DocumentStream#open} once the engine is built.
+     *
+     * @param builder the engine's builder
+     * @return the handle of these documents in that engine
+     * @throws StartRefusedException if the definition is incomplete, or a name is taken
+     */
+    public DocumentStream declare(FanoutBuilder<Connection> builder) {
+        definition.requireComplete();
+        Context context = new Context(definition);
+        Resolver resolver = new Resolver(context);
+        UnaryOperator<StreamSpec> temporary =
+                s -> s.retention(CHANGES_RETENTION).history(HistoryPolicy.window(CHANGES_RETENTION));
+        builder.stream(name(), s -> definition.stream.apply(s.entities(name()).history(HistoryPolicy.latest())));
+        builder.stream(definition.changesStream(), temporary);
+        builder.stream(definition.refreshesStream(), temporary);
+        builder.child(
+                definition.resolverChild(),
+                c -> c.of(definition.changesStream()).projection(new ChangeProjection(resolver, new Monitor(context))));
+        builder.child(
+                definition.refresherChild(),
+                c -> c.of(definition.refreshesStream()).projection(new Refresher(context)));
+        for (Definition.Events source : definition.events) {
+            builder.child(
+                    definition.eventChild(source),
+                    c -> c.of(source.stream())
+                            .projection(new EventProjection(context, resolver, source))
+                            .origin("documents " + name()));
+        }
+        return new DocumentStream(context);
+    }
+
+    @Override
+    public String toString() {
+        return "documents " + name();
+    }
+
+    private Documents watch(String table, List<String> columns, @Nullable String lookup) {
+        return with(
+                copy -> copy.tables.add(new Definition.Table(text("table", table), texts("columns", columns), lookup)));
+    }
+
+    private Documents follow(String stream, Function<Event, ? extends Collection<?>> keys, @Nullable String lookup) {
+        require(!StreamSpec.named(stream).name().equals(name()), "its own stream cannot be a source; name another");
+        require(
+                definition.events.stream().noneMatch(source -> source.stream().equals(stream)),
+                "stream " + stream + " is already a source; return all keys from one function");
+        return with(
+                copy -> copy.events.add(new Definition.Events(stream, Objects.requireNonNull(keys, "keys"), lookup)));
+    }
+
+    private Documents with(Consumer<Definition> change) {
+        Definition copy = definition.copy();
+        change.accept(copy);
+        return new Documents(copy);
+    }
+
+    private void requireNoSource() {
+        require(definition.view == null && definition.query == null, "use only one of view, query and loader");
+    }
+
+    private String text(String what, String value) {
+        require(!Objects.requireNonNull(value, what).isBlank(), what + " is empty");
+        return value;
+    }
+
+    private List<String> texts(String what, List<String> values) {
+        require(!values.isEmpty(), what + " is empty; name at least one");
+        return values.stream().map(value -> text("a name in " + what, value)).toList();
+    }
+
+    private void require(boolean condition, String otherwise) {
+        if (!condition) {
+            throw new IllegalArgumentException("documents " + name() + ": " + otherwise);
+        }
+    }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents;
+
+import dev.fanout.Status;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A definition that was checked against the catalogs, and the SQL that follows from it.
+ *
+ * @param source the view or query
+ * @param dependencies the ways from a change to its documents, by the event type that triggers give the change
+ * @param fingerprint changes with anything that can change the documents or the dependencies
+ * @param relations the names of the views and tables, for the stamp
+ * @param functions the oids of the functions, for the stamp
+ * @param stamp the state of those objects in the catalogs
+ */
+record Plan(
+        Source source,
+        Map<String, Dependency> dependencies,
+        List<Triggers> triggers,
+        String fingerprint,
+        List<Status.Problem> warnings,
+        List<String> relations,
+        List<Long> functions,
+        String stamp) {
+
+    /** A column with the name of its type and that type's {@code typcategory}. */
+    record Column(String name, String type, String category) {}
+
+    /**
+     * The way from changed keys to ids.
+     *
+     * @param lookup a query of ids as text, or null if the keys are ids
+     * @param width the number of columns in a key
+     * @param parameters the number of the lookup's parameters
+     */
+    record Dependency(String name, @Nullable String lookup, int width, int parameters) {
+
+        /** The keys are ids. */
+        static final Dependency DIRECT = new Dependency("", null, 1, 0);
+
+        List<Object> arguments(Collection<String> keys) {
+            List<List<String>> columns = Keys.columns(keys, width);
+            return IntStream.range(0, parameters)
+                    .<Object>mapToObj(i -> columns.get(i % width))
+                    .toList();
+        }
+    }
+
+    /**
+     * The rows of the documents.
+     *
+     * @param from a FROM item without an alias
+     */
+    record Source(String from, List<Column> id, boolean hasTenant, boolean hasDocument) {
+
+        /** No engine accepts a larger payload, so such a document is not sent to the JVM. */
+        static final int MAX_BYTES = 20_000_000;
+
+        /** Returns a query of id, tenant, size and document for {@link #loadArguments}. */
+        String load() {
+            List<String> conditions = new ArrayList<>();
+            id.forEach(column -> conditions.add(qualified(column) + " = any (" + parameter(column) + ")"));
+            if (id.size() > 1) {
+                conditions.add(
+                        "(" + String.join(", ", columns()) + ") in (select * from unnest(" + parameters() + "))");
+            }
+            // OFFSET keeps the planner from computing the document once for each use.
+            return "select id, tenant, octet_length(document), case when octet_length(document) <= " + MAX_BYTES
+                    + " then document end from (select " + Keys.expression(columns()) + " as id, "
+                    + (hasTenant ? "d.tenant" : "null") + "::text as tenant, "
+                    + (hasDocument ? "d.document::jsonb" : "null") + "::text as document from " + from + " d where "
+                    + String.join(" and ", conditions) + " offset 0) loaded";
+        }
+
+        Object[] loadArguments(Collection<String> ids) {
+            List<Object> arguments = new ArrayList<>(Keys.columns(ids, id.size()));
+            if (id.size() > 1) {
+                arguments.addAll(List.copyOf(arguments));
+            }
+            return arguments.toArray();
+        }
+
+        /** Returns a query that takes an array per column, and prints the ids as {@link #load} does. */
+        String normalize() {
+            String names = id.stream().map(column -> Sql.quote(column.name())).collect(Collectors.joining(", "));
+            return "select " + Keys.expression(columns()) + " from unnest(" + parameters() + ") d (" + names + ")";
+        }
+
+        /** Returns a query of the ids whose rows meet a condition, in the order of their columns. */
+        String ids(String condition) {
+            String columns = String.join(", ", columns());
+            return "select " + Keys.expression(columns()) + " as id from (select distinct " + columns + " from " + from
+                    + " d where (" + columns + ") is not null and (" + Sql.withoutParameters(condition)
+                    + "\n) order by "
+                    + columns + ") d";
+        }
+
+        /** Returns a query of one id that occurs twice among the first rows. */
+        String duplicate() {
+            return "select id from (select " + Keys.expression(columns()) + " as id from " + from
+                    + " d limit 10000) d where id is not null group by id having count(*) > 1 limit 1";
+        }
+
+        private List<String> columns() {
+            return id.stream().map(Source::qualified).toList();
+        }
+
+        private String parameters() {
+            return id.stream().map(Source::parameter).collect(Collectors.joining(", "));
+        }
+
+        private static String qualified(Column column) {
+            return "d." + Sql.quote(column.name());
+        }
+
+        private static String parameter(Column column) {
+            return "?::" + column.type() + "[]";
+        }
+    }
+}

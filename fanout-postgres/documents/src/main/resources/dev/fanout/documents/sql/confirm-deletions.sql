@@ -1,0 +1,2 @@
+-- Parameters: 1 definition
+select ${schema}.confirm_document_deletions(?)

@@ -1,0 +1,14 @@
+-- Locks the job that has waited longest for a step. A complete refresh does not start while another runs, nor while nodes with
+-- different definitions take turns.
+-- Parameters: 1 definition · 2 seconds for which the fingerprint must have been the same
+select j.no, j.state, j.lookup, j.condition, j.keys is not null as has_keys, j.force, j.confirmed
+  from ${schema}.document_job j
+ where j.definition = ? and j.not_before <= clock_timestamp()
+   and (j.state <> 'waiting' or j.keys is not null or j.condition is not null
+        or not exists (select from ${schema}.document_job r
+                        where r.definition = j.definition and r.state = 'running' and r.keys is null and r.condition is null)
+           and not exists (select from ${schema}.document_definition d
+                            where d.name = j.definition and d.changed_at > clock_timestamp() - make_interval(secs => ?)))
+ order by j.served_at
+ limit 1
+   for update of j skip locked

@@ -1,0 +1,2 @@
+-- Parameters: 1 definition
+select kind, severity, cause, remedy from ${schema}.document_problems where definition = ?

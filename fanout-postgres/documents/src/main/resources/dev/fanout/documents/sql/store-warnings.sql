@@ -1,0 +1,10 @@
+-- Replaces a definition's warnings. Writes nothing if they are the same.
+-- Parameters: 1 definition · 2 kinds · 3 severities · 4 causes · 5 remedies
+with p (definition) as (select ?::text),
+wanted as (select * from unnest(?::text[], ?::text[], ?::text[], ?::text[]) w (kind, severity, cause, remedy)),
+removed as (
+    delete from ${schema}.document_warning s using p where s.definition = p.definition and s.kind not in (select kind from wanted)
+)
+insert into ${schema}.document_warning
+select * from p, wanted except select * from ${schema}.document_warning
+on conflict (definition, kind) do update set severity = excluded.severity, cause = excluded.cause, remedy = excluded.remedy

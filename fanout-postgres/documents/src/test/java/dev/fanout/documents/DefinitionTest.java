@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.fanout.Fanout;
+import dev.fanout.StartRefusedException;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+@FanoutTest
+class DefinitionTest {
+
+    private static final String NAMES = "select id, jsonb_build_object('name', name) as document from product";
+
+    private final TestDatabase database;
+
+    DefinitionTest(TestDatabase database) {
+        this.database = database;
+    }
+
+    @BeforeEach
+    void createTables() {
+        Node.reset(database);
+        Shop.create(database, 5);
+    }
+
+    @Test
+    void a_definition_that_does_not_fit_the_database_is_refused_with_its_cause() {
+        Documents names = Documents.of("product").query(NAMES);
+        refused(Documents.of("product").table("product", "id"), "nothing to load");
+        refused(names, "nothing notices changes");
+        refused(Documents.of("product").view("absent").table("product", "id"), "view absent does not exist");
+        refused(names.table("no such table", "id"), "table no such table does not exist");
+        refused(names.table("product", "nr"), "has no column nr, only id, name");
+        refused(names.table("product", "name"), "gives [name text], but the id is [id bigint]");
+        refused(names.table("product_search", "id"), "is not a table");
+        refused(names.table("product", "id").unwatched("typo"), "unwatched(..) names typo");
+        refused(names.table("brand", "id", "select id from product"), "has 0 parameters");
+        refused(names.table("brand", "id", "select id, name from product where brand_id = any(?)"), "select the ids");
+        refused(
+                names.table("brand", "id", "select id from product where brand = any(?)"),
+                "lookup of table brand fails");
+        refused(Documents.of("product").query("select id from product").table("product", "id"), "no column document");
+        refused(
+                Documents.of("product")
+                        .query("select id, name as document from product")
+                        .table("product", "id"),
+                "type text");
+        refused(
+                Documents.of("product").view("product_search").table("product", "id"),
+                "reads public.brand, public.maker");
+    }
+
+    @Test
+    void duplicate_ids_a_shared_entity_type_and_a_wrong_schema_are_refused_at_start() {
+        Documents twice = Documents.of("product")
+                .query(NAMES + " cross join generate_series(1, 2)")
+                .table("product", "id");
+        assertThatThrownBy(() -> new Node(database.dataSource(), twice))
+                .hasMessageContaining("several rows with the id");
+        assertThatThrownBy(
+                        () -> new Node(database.dataSource(), Shop.documents().schema("other")))
+                .hasMessageContaining("Documents.schema(..)");
+        assertThatThrownBy(() -> new Node(
+                        database.dataSource(), Shop.documents(), b -> b.stream("mine", s -> s.entities("product"))))
+                .hasMessageContaining("stream mine carries the entity type product");
+    }
+
+    @Test
+    void a_missing_privilege_is_named() throws SQLException {
+        try (Connection tx = database.connect()) {
+            tx.setAutoCommit(false);
+            Sql.script(tx, "set local role pg_monitor");
+            Definition definition = new Definition("product");
+            definition.view = "product_search";
+            assertThatThrownBy(() -> new Analyzer(definition, new Sql("fanout"), tx).analyze())
+                    .hasMessageContaining("permission denied for view product_search")
+                    .hasMessageContaining("grant");
+        }
+    }
+
+    @Test
+    void printed_triggers_let_writes_pass_without_fanouts_schema_and_after_a_column_is_renamed() {
+        String script = Shop.documents().triggerSql(database.dataSource());
+        database.execute(script);
+        database.execute(script);
+        assertThat(script).doesNotContain("views");
+        assertThat(database.execute("update product set name = 'before the streams exist'"))
+                .isEqualTo(5);
+        assertThat(database.number("select count(*) from fanout.document_missed"))
+                .isEqualTo(1);
+
+        database.execute(
+                "alter table product rename column name to title; alter table review rename column stars to points");
+        assertThat(database.execute("update product set title = 'renamed'")).isEqualTo(5);
+        assertThat(database.execute("update review set points = 1")).isEqualTo(5);
+
+        database.execute("drop schema fanout cascade");
+        database.execute(script);
+        assertThat(database.execute("delete from product")).isEqualTo(5);
+    }
+
+    @Test
+    void a_whole_row_or_a_function_makes_all_columns_count() {
+        database.execute(
+                "create function label(bigint) returns text language sql stable as 'select views::text from product where id = $1'");
+        for (String document : List.of("to_jsonb(p)", "to_jsonb(label(id))")) {
+            assertThat(Documents.of("product")
+                            .query("select id, " + document + " as document from product p")
+                            .table("product", "id")
+                            .triggerSql(database.dataSource()))
+                    .contains("\"views\"");
+        }
+    }
+
+    @Test
+    void documents_that_were_never_opened_say_so() {
+        var builder = Fanout.builder(PostgresStore.of(database.dataSource()));
+        DocumentStream documents = Shop.documents().declare(builder);
+        try (Fanout<Connection> fanout = builder.build()) {
+            assertThatThrownBy(documents::refresh).hasMessageContaining("call DocumentStream.open");
+            fanout.start();
+            Node.eventually(() -> assertThat(fanout.status().problems())
+                    .anyMatch(problem -> problem.cause().contains("call DocumentStream.open")));
+        }
+    }
+
+    private void refused(Documents documents, String cause) {
+        assertThatThrownBy(() -> documents.triggerSql(database.dataSource()))
+                .isInstanceOf(StartRefusedException.class)
+                .hasMessageStartingWith("documents product: ")
+                .hasMessageContaining(cause);
+    }
+}
