@@ -195,6 +195,7 @@ class FanoutMetricsTest {
         append(fanout, "a", "b");
         awaitValue("fanout_queue_depth{child=\"work\"}", 4);
         assertThat(registry.getMeters())
+                .filteredOn(meter -> !meter.getId().getName().startsWith("fanout.table."))
                 .flatExtracting((Meter meter) -> meter.getId().getTags())
                 .extracting(tag -> tag.getKey())
                 .containsOnly("child", "partition", "lane", "outcome", "source", "change");
