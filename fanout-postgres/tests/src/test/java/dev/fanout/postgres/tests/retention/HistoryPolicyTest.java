@@ -75,7 +75,9 @@ class HistoryPolicyTest extends HistoryPolicyScenarios<Connection> {
         expire("shop");
         awaitVersions(node, A);
         assertThat(database.number("select count(*) from fanout.event")).isEqualTo(3_201);
-        assertThat(database.number("select count(*) from fanout.log_chunk")).isEqualTo(2);
+        // A later pass removes the summaries of the expired log.
+        eventually(() ->
+                assertThat(database.number("select count(*) from fanout.log_chunk")).isEqualTo(2));
 
         expire("slow", 1_100);
         eventually(() ->
