@@ -107,6 +107,9 @@ final class Refresher implements Projection {
         if (condition != null) {
             return plan.source().ids(condition);
         }
+        if (job.hasKeys()) {
+            Sql.run(tx, sql.get("merge-changes"), job.no());
+        }
         if (!job.hasKeys()) {
             Sql.run(tx, sql.get("merge-jobs"), context.name(), job.no(), job.no());
         } else if (job.lookup() == null) {
