@@ -196,7 +196,8 @@ class RandomSqlTest {
                 ? "insert into review select -N, 1, P from pg_sleep(0.005)"
                 : choices.get(random.nextInt(choices.size()));
         StringBuilder sql = new StringBuilder();
-        for (char c : template.toCharArray()) {
+        for (int i = 0; i < template.length(); i++) {
+            char c = template.charAt(i);
             switch (c) {
                 // Half of the changes meet in a few documents.
                 case 'P' -> sql.append(1 + random.nextInt(random.nextBoolean() ? 20 : PRODUCTS + 100));
