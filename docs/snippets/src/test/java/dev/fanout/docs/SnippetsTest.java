@@ -81,10 +81,12 @@ class SnippetsTest {
     }
 
     static List<Path> documents() throws IOException {
-        try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"), 1)) {
+        try (Stream<Path> docs = Files.list(ROOT.resolve("docs"));
+                Stream<Path> recipes = Files.list(ROOT.resolve("docs/recipes"))) {
             return Stream.concat(
                             Stream.of(ROOT.resolve("README.md")),
-                            docs.filter(p -> p.toString().endsWith(".md")))
+                            Stream.concat(docs, recipes)
+                                    .filter(p -> p.toString().endsWith(".md")))
                     .toList();
         }
     }

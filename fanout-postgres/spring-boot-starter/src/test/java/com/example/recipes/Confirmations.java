@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package com.example.recipes;
+
+import dev.fanout.Event;
+import dev.fanout.spring.boot.FanoutConsumer;
+import dev.fanout.spring.boot.OnEvent;
+
+// snippet: recipe-email
+@FanoutConsumer(queue = "emails", stream = "orders", concurrency = "4", retrySchedule = "5m, 1h, 6h")
+class Confirmations {
+    interface Mailer {
+        void send(String idempotencyKey, String to, String text);
+    }
+
+    private final Mailer mailer;
+
+    Confirmations(Mailer mailer) {
+        this.mailer = mailer;
+    }
+
+    @OnEvent("order.placed")
+    void confirm(Orders.Placed order, Event event) {
+        mailer.send("confirmation-" + event.id(), order.email(), "We received order " + order.id());
+    }
+}
+// end
