@@ -26,6 +26,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.fanout</groupId>
+      <artifactId>fanout-documents</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.fanout</groupId>
       <artifactId>fanout-testkit</artifactId>
     </dependency>
     <!-- the compiler warns of annotations on PGConnection that it can't read -->

@@ -27,7 +27,8 @@ public final class Benchmarks {
             new DepthFigure(),
             new RollupFigure(),
             new RebuildFigure(),
-            new DiskFigure());
+            new DiskFigure(),
+            new DocumentsFigure());
 
     private Benchmarks() {}
 

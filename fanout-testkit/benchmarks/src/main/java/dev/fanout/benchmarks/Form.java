@@ -26,6 +26,7 @@ import java.util.Locale;
  * @param idle how long an idle engine's statements are counted
  * @param children how much is done with children
  * @param queues how much is done with queues
+ * @param documents the sizes of the group {@code documents}
  */
 record Form(
         boolean durable,
@@ -45,7 +46,8 @@ record Form(
         int heap,
         Duration idle,
         Children children,
-        Queues queues) {
+        Queues queues,
+        Documents documents) {
 
     /**
      * How much is done with children.
@@ -82,6 +84,16 @@ record Form(
      */
     record Queues(int instances, int rounds, int items, int few, int many, int snapshot, int snapshotRounds) {}
 
+    /**
+     * The sizes of the group {@code documents}.
+     *
+     * @param sizes the numbers of documents that are backfilled; the other figures use the first
+     * @param backfills the rounds of each backfill
+     * @param updates the single-row updates of each kind in a round
+     * @param updateRounds the rounds of those updates
+     */
+    record Documents(List<Integer> sizes, int backfills, int updates, int updateRounds) {}
+
     /** About a quarter of an hour on two cores, for which the large backlogs are a tenth of what the design names, or less. */
     static Form quick() {
         return new Form(
@@ -102,7 +114,8 @@ record Form(
                 50_000,
                 Duration.ofSeconds(10),
                 new Children(100, 1, 4_000, 16_000, 400, 10_000, Duration.ofSeconds(10), 100_000),
-                new Queues(1_000, 3, 20_000, 10_000, 100_000, 30_000, 3));
+                new Queues(1_000, 3, 20_000, 10_000, 100_000, 30_000, 3),
+                new Documents(List.of(100_000), 2, 300, 7));
     }
 
     /** Everything that the design names. */
@@ -125,7 +138,8 @@ record Form(
                 1_000_000,
                 Duration.ofSeconds(60),
                 new Children(100, 5, 20_000, 32_000, 1_000, 1_000_000, Duration.ofSeconds(120), 100_000),
-                new Queues(1_000, 5, 500_000, 10_000, 1_000_000, 500_000, 5));
+                new Queues(1_000, 5, 500_000, 10_000, 1_000_000, 500_000, 5),
+                new Documents(List.of(100_000, 1_000_000), 3, 2_000, 15));
     }
 
     /** Says nothing about speed: only that every figure still can be measured. */
@@ -148,7 +162,8 @@ record Form(
                 500,
                 Duration.ofSeconds(1),
                 new Children(5, 1, 100, 32, 10, 100, Duration.ofSeconds(1), 500),
-                new Queues(20, 1, 200, 100, 400, 200, 1));
+                new Queues(20, 1, 200, 100, 400, 200, 1),
+                new Documents(List.of(600, 1_000), 1, 20, 1));
     }
 
     /** Finds a form by its name. */

@@ -66,6 +66,13 @@ class BenchmarksTest {
                         "rebuild.memory",
                         "disk.latest.growth",
                         "disk.window.entity",
-                        "disk.append.ratio");
+                        "disk.append.ratio",
+                        "documents.trigger.ratio",
+                        "documents.trigger.unused.ratio",
+                        "documents.bulk.ratio",
+                        "documents.latency.ratio",
+                        "documents.backfill.600.ratio",
+                        "documents.backfill.1k.flat",
+                        "documents.expansion.max");
     }
 }

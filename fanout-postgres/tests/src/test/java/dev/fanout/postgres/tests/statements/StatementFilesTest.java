@@ -87,7 +87,8 @@ class StatementFilesTest {
                 "track-statements",
                 "hand-create-tables",
                 "hand-create-jobs",
-                "create-hot");
+                "create-hot",
+                "documents-create-tables");
     }
 
     /** Runs the files of another module that make its tables, and plans the others. */

@@ -1,0 +1,2 @@
+-- Counts the events that are not yet published.
+select count(*) from fanout.outbox

@@ -1,0 +1,2 @@
+-- Reads all documents.
+select id, document from product_search
