@@ -47,6 +47,7 @@
     <module>fanout-postgres/spring-boot-starter</module>
     <module>fanout-testkit/spring-boot</module>
     <module>docs/examples/jdk-catalog</module>
+    <module>docs/examples/jdk-search</module>
     <module>docs/examples/spring-shop</module>
     <module>docs/snippets</module>
     <!-- last: its simulations keep every processor busy that the others leave -->
