@@ -93,6 +93,11 @@
     </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>
+      <artifactId>fanout-documents</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>dev.fanout</groupId>
       <artifactId>fanout-console</artifactId>
       <optional>true</optional>
     </dependency>

@@ -56,6 +56,11 @@
     </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>
+      <artifactId>fanout-documents</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.fanout</groupId>
       <artifactId>fanout-console</artifactId>
       <scope>test</scope>
     </dependency>

@@ -4,6 +4,7 @@ package dev.fanout.testkit.spring;
 import dev.fanout.spring.boot.autoconfigure.FanoutAppenderAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutCodecAutoConfiguration;
+import dev.fanout.spring.boot.autoconfigure.FanoutDocumentsAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutHandlersAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import java.lang.annotation.Documented;
@@ -48,6 +49,7 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
     FanoutAutoConfiguration.class,
     FanoutAppenderAutoConfiguration.class,
     FanoutCodecAutoConfiguration.class,
+    FanoutDocumentsAutoConfiguration.class,
     FanoutHandlersAutoConfiguration.class,
     FanoutTransactionAutoConfiguration.class
 })

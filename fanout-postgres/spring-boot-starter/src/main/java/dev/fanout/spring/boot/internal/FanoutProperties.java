@@ -18,6 +18,7 @@ import org.springframework.util.unit.DataSize;
  * @param enabled Whether to auto-configure fanout.
  * @param appendOnly Whether this process only appends. It then runs no relay, projection or annotated queue consumer.
  * @param streams Streams by name. Each has entities, partitions, partitioner, lane and retention.
+ * @param documents Document definitions by name. Each has a view or a query, and tables. Requires fanout-documents.
  * @param schema Database schema that holds fanout's tables.
  * @param migration Whether to migrate fanout's schema at startup or only validate it.
  * @param nodeName Name of this node in logs and views. Random by default.
@@ -54,6 +55,7 @@ public record FanoutProperties(
         @DefaultValue("true") boolean enabled,
         @DefaultValue("false") boolean appendOnly,
         @DefaultValue Map<String, Stream> streams,
+        @DefaultValue Map<String, Document> documents,
         @DefaultValue("fanout") String schema,
         @DefaultValue("migrate") MigrationMode migration,
         @Nullable String nodeName,
@@ -100,6 +102,50 @@ public record FanoutProperties(
             @DefaultValue("0") int lane,
             @Nullable Duration retention,
             @Nullable String history) {}
+
+    /**
+     * A definition of documents.
+     *
+     * @param view View with the columns id, document and optionally tenant.
+     * @param query Query to use instead of a view.
+     * @param tables Tables to watch.
+     * @param idColumns Columns of the view or query that identify a document.
+     * @param unwatched Tables that never change, and functions that read only watched tables.
+     * @param installTriggers Whether to install missing and outdated triggers at startup.
+     * @param revision Label whose change refreshes all documents.
+     * @param pageSize Number of documents that one query loads.
+     * @param refreshRate Maximum number of documents that a refresh loads per second. By default no limit.
+     * @param deletionLimit Share of all documents that a refresh may delete without confirmation.
+     * @param partitions Number of partitions of the stream of documents.
+     * @param history Events that stay in the history: all, latest, or a window such as 7d.
+     */
+    public record Document(
+            @Nullable String view,
+            @Nullable String query,
+            @DefaultValue List<Table> tables,
+            @DefaultValue("id") List<String> idColumns,
+            @DefaultValue List<String> unwatched,
+            @DefaultValue("false") boolean installTriggers,
+            @Nullable String revision,
+            @DefaultValue("500") int pageSize,
+            @Nullable Integer refreshRate,
+            @DefaultValue("0.1") double deletionLimit,
+            @DefaultValue("1") int partitions,
+            @DefaultValue("latest") String history) {}
+
+    /**
+     * A watched table.
+     *
+     * @param name Name as in SQL, optionally with a schema.
+     * @param key Columns that hold a document's id, or whose values the lookup receives.
+     * @param lookup Query of the affected ids, with one array parameter per key column.
+     * @param columns Columns that a function in the query reads.
+     */
+    public record Table(
+            @Nullable String name,
+            @DefaultValue List<String> key,
+            @Nullable String lookup,
+            @DefaultValue List<String> columns) {}
 
     /**
      * Thresholds that classify a lag.

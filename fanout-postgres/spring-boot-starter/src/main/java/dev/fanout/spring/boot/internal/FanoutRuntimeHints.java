@@ -35,6 +35,7 @@ public final class FanoutRuntimeHints implements RuntimeHintsRegistrar {
         for (String folder : List.of("sql", "migration", "script")) {
             hints.resources().registerPattern("dev/fanout/postgres/" + folder + "/**");
         }
+        hints.resources().registerPattern("dev/fanout/documents/sql/**");
         for (Class<?> type : PROXIED) {
             hints.proxies().registerJdkProxy(type);
             hints.reflection().registerType(type, MemberCategory.INVOKE_PUBLIC_METHODS);

@@ -27,6 +27,9 @@ public final class UnknownProperties {
     private static final Set<String> BOUND_ELSEWHERE = Set.of("metrics", "health", "console");
     private static final String STREAM_HINT = " (a stream has " + keys(FanoutProperties.Stream.class)
             + ", and a stream name with a dot needs brackets, as in fanout.streams[shop.orders].entities)";
+    private static final String DOCUMENTS_HINT = " (a definition has " + keys(FanoutProperties.Document.class)
+            + ", each element of the list of tables has " + keys(FanoutProperties.Table.class)
+            + ", and a name with a dot needs brackets)";
 
     private UnknownProperties() {}
 
@@ -48,7 +51,8 @@ public final class UnknownProperties {
         }
         if (!unknown.isEmpty()) {
             throw new StartRefusedException("unknown properties " + unknown + ": correct or remove them"
-                    + (unknown.stream().anyMatch(key -> key.startsWith("fanout.streams")) ? STREAM_HINT : ""));
+                    + (unknown.stream().anyMatch(key -> key.startsWith("fanout.streams")) ? STREAM_HINT : "")
+                    + (unknown.stream().anyMatch(key -> key.startsWith("fanout.documents")) ? DOCUMENTS_HINT : ""));
         }
     }
 
@@ -59,9 +63,19 @@ public final class UnknownProperties {
         }
         return switch (group) {
             case "streams" -> matches(name, 3, FanoutProperties.Stream.class);
+            case "documents" ->
+                isInTable(name)
+                        ? matches(name, 5, FanoutProperties.Table.class)
+                        : matches(name, 3, FanoutProperties.Document.class);
             case "lag" -> matches(name, 2, FanoutProperties.Lag.class);
             default -> matches(name, 1, FanoutProperties.class);
         };
+    }
+
+    private static boolean isInTable(ConfigurationPropertyName name) {
+        return name.getNumberOfElements() > 4
+                && name.getElement(3, Form.UNIFORM).equals("tables")
+                && name.isNumericIndex(4);
     }
 
     /** A name that ends before the index is an empty YAML node, which the binder judges. */
