@@ -51,6 +51,11 @@
     </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>
+      <artifactId>fanout-documents</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.fanout</groupId>
       <artifactId>fanout-testkit</artifactId>
       <scope>test</scope>
     </dependency>

@@ -175,6 +175,100 @@ public interface Inspector {
         return List.of();
     }
 
+    /**
+     * The state of a definition of the module {@code fanout-documents}.
+     *
+     * @param name the definition's name, which is also that of its stream
+     * @param documents the number of documents that exist
+     * @param changes the published changes and events that are not yet resolved
+     * @param late the age of the oldest change that has not reached all its documents
+     * @param refreshedAt the end of the last complete refresh; empty until the backfill has finished
+     * @param refreshes the number of unfinished backfills, refreshes and large changes
+     * @param refreshDone how many documents those have loaded
+     * @param refreshTotal how many documents those that have started will load in all
+     * @param heldDeletions the deletions that wait for {@link Rebuilds#confirmDocumentDeletions}
+     * @param failing the number of documents that cannot be loaded or appended
+     */
+    record DocumentStatus(
+            String name,
+            long documents,
+            long changes,
+            Duration late,
+            Optional<Instant> refreshedAt,
+            long refreshes,
+            long refreshDone,
+            long refreshTotal,
+            long heldDeletions,
+            long failing) {}
+
+    /**
+     * An unfinished refresh of documents.
+     *
+     * @param number identifies it among the refreshes of all definitions
+     * @param reason {@code backfill}, {@code definition}, {@code missed}, {@code change}, {@code retry} or {@code request}
+     * @param state {@code waiting}, {@code running} or {@code held}
+     * @param done how many documents it has loaded
+     * @param total how many documents it loads in all; 0 while it is waiting
+     * @param heldDeletions its deletions that wait for confirmation
+     * @param requestedAt the time of the request, by the database's clock
+     * @param error why it cannot list its ids
+     */
+    record DocumentRefresh(
+            long number,
+            String reason,
+            String state,
+            long done,
+            long total,
+            long heldDeletions,
+            Instant requestedAt,
+            Optional<String> error) {
+
+        /** {@return whether a caller requested it; the other refreshes must finish for the documents to be right} */
+        public boolean isCancellable() {
+            return reason.equals("request");
+        }
+    }
+
+    /**
+     * A document that cannot be loaded or appended. It keeps its previous content.
+     *
+     * @param id the document's id
+     * @param cause the cause of the last failure
+     * @param attempts the number of failed attempts
+     * @param failedAt the time of the last failure
+     * @param retryAt the earliest time of the next scheduled attempt
+     */
+    record DocumentFailure(String id, String cause, int attempts, Instant failedAt, Instant retryAt) {}
+
+    /** {@return the documents definitions that any process has stored, ordered by name} */
+    default List<DocumentStatus> documents() {
+        return List.of();
+    }
+
+    /**
+     * Reads the unfinished refreshes of a documents definition.
+     *
+     * @param definition the definition's name
+     * @param limit the maximum number, 1 or more
+     * @return the refreshes, held and failing ones first and otherwise oldest first; empty for an unknown definition
+     * @throws IllegalArgumentException if the limit is not positive
+     */
+    default List<DocumentRefresh> documentRefreshes(String definition, int limit) {
+        return List.of();
+    }
+
+    /**
+     * Reads the failing documents of a definition.
+     *
+     * @param definition the definition's name
+     * @param limit the maximum number, 1 or more
+     * @return the failures, most recent first; empty for an unknown definition
+     * @throws IllegalArgumentException if the limit is not positive
+     */
+    default List<DocumentFailure> documentFailures(String definition, int limit) {
+        return List.of();
+    }
+
     /** {@return the stored streams, children and nodes} */
     Topology topology();
 

@@ -2,6 +2,7 @@
 package dev.fanout;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -171,5 +172,54 @@ public interface Rebuilds<T> {
      */
     default void setHistoryPolicy(String stream, HistoryPolicy policy) {
         throw new UnsupportedOperationException("this implementation has no history policies");
+    }
+
+    /**
+     * Requests a refresh of all documents of a definition of the module {@code fanout-documents}. This process need not
+     * declare it. The request is stored, and a node that declares the documents runs it. {@link Inspector#documents()}
+     * shows the progress.
+     *
+     * @param definition the definition's name
+     * @throws IllegalArgumentException if the database has no such definition
+     */
+    default void refreshDocuments(String definition) {
+        throw new UnsupportedOperationException("this implementation has no documents");
+    }
+
+    /**
+     * Requests a refresh of some documents. It deletes those that the query does not return, whatever the deletion limit.
+     *
+     * @param definition the definition's name
+     * @param ids the documents' ids, at least one
+     * @throws IllegalArgumentException if the database has no such definition, if there is no id, or if an id is empty or
+     *     contains a NUL character
+     */
+    default void refreshDocuments(String definition, Collection<String> ids) {
+        throw new UnsupportedOperationException("this implementation has no documents");
+    }
+
+    /**
+     * Lets the refreshes of a definition continue that exceeded its deletion limit.
+     *
+     * @param definition the definition's name
+     * @param atMost the number of {@linkplain Inspector.DocumentStatus#heldDeletions() held deletions} that the caller has
+     *     reviewed
+     * @return the number of deletions that were held
+     * @throws StartRefusedException if more are held by now; nothing was changed
+     * @throws IllegalArgumentException if the database has no such definition
+     */
+    default long confirmDocumentDeletions(String definition, long atMost) {
+        throw new UnsupportedOperationException("this implementation has no documents");
+    }
+
+    /**
+     * Cancels a refresh of documents. The documents that it has already loaded keep their new content.
+     *
+     * @param refresh its {@linkplain Inspector.DocumentRefresh#number() number}
+     * @return false if there is no such refresh, or if it is not {@linkplain Inspector.DocumentRefresh#isCancellable()
+     *     cancellable}
+     */
+    default boolean cancelDocumentRefresh(long refresh) {
+        throw new UnsupportedOperationException("this implementation has no documents");
     }
 }

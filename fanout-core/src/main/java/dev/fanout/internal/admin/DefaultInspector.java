@@ -13,6 +13,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.internal.DocumentOperations;
 import dev.fanout.spi.internal.TableSizes;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -68,6 +69,35 @@ public final class DefaultInspector implements Inspector {
     @Override
     public List<TableSize> tableSizes() {
         return engine.requireOpen().distances() instanceof TableSizes sizes ? sizes.tableSizes() : List.of();
+    }
+
+    @Override
+    public List<DocumentStatus> documents() {
+        return DocumentOperations.of(engine.requireOpen())
+                .map(DocumentOperations::statuses)
+                .orElse(List.of());
+    }
+
+    @Override
+    public List<DocumentRefresh> documentRefreshes(String definition, int limit) {
+        return documentOperations(definition, limit)
+                .map(stored -> stored.refreshes(definition, limit))
+                .orElse(List.of());
+    }
+
+    @Override
+    public List<DocumentFailure> documentFailures(String definition, int limit) {
+        return documentOperations(definition, limit)
+                .map(stored -> stored.failures(definition, limit))
+                .orElse(List.of());
+    }
+
+    private Optional<DocumentOperations> documentOperations(String definition, int limit) {
+        Objects.requireNonNull(definition, "definition");
+        if (limit < 1) {
+            throw new IllegalArgumentException("limit " + limit + "; use at least 1");
+        }
+        return DocumentOperations.of(engine.requireOpen());
     }
 
     private static Stream stream(Layout.Stream stored) {

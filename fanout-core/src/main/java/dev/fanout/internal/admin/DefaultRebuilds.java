@@ -5,6 +5,7 @@ import dev.fanout.Append;
 import dev.fanout.Baseline;
 import dev.fanout.FanoutException;
 import dev.fanout.HistoryPolicy;
+import dev.fanout.Inspector.DocumentStatus;
 import dev.fanout.Progress;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
@@ -23,9 +24,11 @@ import dev.fanout.spi.Platform;
 import dev.fanout.spi.RebuildRequests;
 import dev.fanout.spi.RebuildRequests.Answer;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.DocumentOperations;
 import dev.fanout.spi.internal.HistoryPolicies;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -211,6 +214,51 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
                     throw new IllegalArgumentException(reason);
                 });
         policies().setPolicy(number, policy);
+    }
+
+    @Override
+    public void refreshDocuments(String definition) {
+        documents(definition).refresh(definition, null);
+    }
+
+    @Override
+    public void refreshDocuments(String definition, Collection<String> ids) {
+        List<String> distinct = List.copyOf(Objects.requireNonNull(ids, "ids")).stream()
+                .distinct()
+                .toList();
+        if (distinct.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "there is no id to refresh; give at least one, or refresh all documents");
+        }
+        if (distinct.stream().anyMatch(id -> id.isEmpty() || id.indexOf(0) >= 0)) {
+            throw new IllegalArgumentException("an id is empty or contains a NUL character; remove it");
+        }
+        documents(definition).refresh(definition, distinct);
+    }
+
+    @Override
+    public long confirmDocumentDeletions(String definition, long atMost) {
+        return documents(definition).confirmDeletions(definition, atMost);
+    }
+
+    @Override
+    public boolean cancelDocumentRefresh(long refresh) {
+        return DocumentOperations.of(engine.requireOpen())
+                .map(stored -> stored.cancelRefresh(refresh))
+                .orElse(false);
+    }
+
+    private DocumentOperations documents(String definition) {
+        Objects.requireNonNull(definition, "definition");
+        Optional<DocumentOperations> stored = DocumentOperations.of(engine.requireOpen());
+        List<String> names = stored.map(DocumentOperations::statuses).orElse(List.of()).stream()
+                .map(DocumentStatus::name)
+                .toList();
+        if (!names.contains(definition)) {
+            throw new IllegalArgumentException(
+                    "there are no documents '" + FanoutException.oneLine(definition) + "'; definitions: " + names);
+        }
+        return stored.orElseThrow();
     }
 
     private HistoryPolicies policies() {

@@ -23,6 +23,7 @@ import picocli.CommandLine.Option;
             ChildCommands.Detach.class,
             RebuildCommand.class,
             QueueCommands.class,
+            DocumentCommands.class,
             TraceCommand.class,
             TailCommand.class,
             RepartitionCommand.class,

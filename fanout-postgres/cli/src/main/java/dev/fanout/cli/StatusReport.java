@@ -55,13 +55,16 @@ final class StatusReport {
     }
 
     private void addReported(Status.Problem reported) {
+        String next = reported.kind().matches("document_(failed|deletions|refresh|backlog)")
+                ? session.command("documents show", reported.subject())
+                : reported.remedy();
         problems.add(new Problem(
                 reported.severity() == Status.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING,
                 reported.kind(),
                 reported.subject(),
                 reported.subject() + ": " + reported.kind().replace('_', ' '),
                 reported.cause(),
-                reported.remedy()));
+                next));
     }
 
     private static Exit severity(Status.Lag lag) {

@@ -45,6 +45,9 @@ final class Actions {
             case "force-switch" -> forceSwitch();
             case "requeue-dead" -> onInstance(true);
             case "requeue-parked" -> onInstance(false);
+            case "refresh-documents" -> new DocumentActions(name, exchange).refresh();
+            case "confirm-deletions" -> new DocumentActions(name, exchange).confirmDeletions();
+            case "cancel-refresh" -> new DocumentActions(name, exchange).cancelRefresh();
             default -> throw Refusal.notFound("The console has no such action.");
         };
     }

@@ -62,6 +62,10 @@ record Exchange(Fanout<?> fanout, boolean writable, boolean showPayloads, Consol
         return request.basePath() + path + url;
     }
 
+    String documentsUrl(String definition) {
+        return url("/documents", "name", definition);
+    }
+
     String childUrl(String child) {
         return url("/child", "name", child);
     }

@@ -88,7 +88,7 @@ final class OverviewPage {
             health.put(child.name(), Problems.health(child, found));
             problems.addAll(found);
         }
-        snapshot.status().problems().forEach(problem -> problems.add(Problems.reported(problem)));
+        snapshot.status().problems().forEach(problem -> problems.add(finder.reported(problem)));
         return problems.stream()
                 .distinct()
                 .sorted(Problems.MOST_URGENT_FIRST)

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Finds what an operator should know about, with its cause and the page that has the fix. */
 final class Problems {
@@ -19,6 +20,10 @@ final class Problems {
     private static final int MAX_CAUSE_QUERIES = 10;
 
     private static final List<String> URGENCY = List.of("bad", "warn", "info");
+
+    /** The kinds of problems whose details are on the page of a documents definition. */
+    private static final Set<String> DOCUMENT_KINDS =
+            Set.of("document_failed", "document_deletions", "document_refresh", "document_backlog");
 
     record Problem(Badge badge, String title, String cause, String remedy, String fix, String url) {
 
@@ -85,14 +90,15 @@ final class Problems {
         return problems;
     }
 
-    static Problem reported(Status.Problem problem) {
+    Problem reported(Status.Problem problem) {
+        boolean documents = DOCUMENT_KINDS.contains(problem.kind());
         return new Problem(
                 problem.severity() == Status.Severity.ERROR ? Badge.bad("Error") : Badge.warn("Warning"),
                 problem.subject() + ": " + problem.kind().replace('_', ' '),
                 problem.cause(),
                 problem.remedy(),
-                "",
-                "");
+                documents ? "Open documents" : "",
+                documents ? exchange.documentsUrl(problem.subject()) : "");
     }
 
     /** Returns the problems of a child, including those that were reported with its name as their subject. */

@@ -11,6 +11,9 @@ enum Result {
     REBUILDING("Started the rebuild."),
     CANCELLED("Cancelled the rebuild."),
     FORCED("The child switches as soon as its new generation has caught up."),
+    REFRESHING("Requested the refresh. A node that declares the documents runs it."),
+    DELETIONS_CONFIRMED("Confirmed the deletions. A node that declares the documents executes them."),
+    REFRESH_CANCELLED("Cancelled the refresh."),
     UNCHANGED("Nothing was changed: the action no longer applies.");
 
     private final String text;

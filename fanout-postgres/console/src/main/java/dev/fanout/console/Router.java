@@ -46,6 +46,7 @@ final class Router {
             "/child", ChildPage::show,
             "/queues", QueuePages::list,
             "/queue", QueuePages::instance,
+            "/documents", DocumentPages::show,
             "/entity", EntityPage::show);
 
     private final Templates templates = new Templates();

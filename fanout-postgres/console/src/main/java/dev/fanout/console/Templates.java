@@ -34,6 +34,7 @@ final class Templates {
         String section = switch (page.template()) {
             case "overview", "child" -> "overview";
             case "queues", "queue" -> "queues";
+            case "definition" -> "documents";
             default -> page.template();
         };
         Model model = page.model()
@@ -47,6 +48,7 @@ final class Templates {
                         page.template().equals("overview") || page.template().equals("child"))
                 .with("inOverview", section.equals("overview"))
                 .with("inQueues", section.equals("queues"))
+                .with("inDocuments", section.equals("documents"))
                 .with("inEntity", section.equals("entity"))
                 .with("result", Result.message(exchange));
         model.with("content", template(page.template()).execute(model));

@@ -14,6 +14,7 @@ import dev.fanout.spi.Causes;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Distances;
+import dev.fanout.spi.internal.DocumentOperations;
 import dev.fanout.spi.internal.RebuildProblems;
 import dev.fanout.spi.internal.TableSizes;
 import java.sql.Connection;
@@ -29,7 +30,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Reads lag and status from the public monitoring views, and stores the latest failures and reported problems. */
-public final class PostgresLagStore implements Distances, TableSizes {
+public final class PostgresLagStore implements Distances, TableSizes, DocumentOperations.Provider {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -41,6 +42,11 @@ public final class PostgresLagStore implements Distances, TableSizes {
         this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();
         this.transactions = new PipelinedTransactions(connectionRunner);
+    }
+
+    @Override
+    public DocumentOperations documents() {
+        return new PostgresDocumentOperations(storeContext);
     }
 
     @Override

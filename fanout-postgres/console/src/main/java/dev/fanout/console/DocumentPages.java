@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.console;
+
+import dev.fanout.Children;
+import dev.fanout.Inspector;
+import dev.fanout.Inspector.DocumentFailure;
+import dev.fanout.Inspector.DocumentRefresh;
+import dev.fanout.Inspector.DocumentStatus;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The list of documents definitions, and the page of one with its refreshes and failing documents. */
+final class DocumentPages {
+
+    private static final int MAX_ROWS = 100;
+
+    /** A longer id gets no button, because it might not fit into a URL. */
+    private static final int MAX_ID_CHARS = 500;
+
+    private final Exchange exchange;
+    private final Snapshot snapshot;
+    private final DocumentStatus status;
+    private final List<Problems.Problem> problems = new ArrayList<>();
+
+    private DocumentPages(Exchange exchange, Snapshot snapshot, DocumentStatus status) {
+        this.exchange = exchange;
+        this.snapshot = snapshot;
+        this.status = status;
+        findProblems();
+    }
+
+    static Page show(Exchange exchange, Snapshot snapshot) {
+        String name = exchange.optional("name");
+        if (!name.isEmpty()) {
+            return new DocumentPages(exchange, snapshot, definition(exchange, name)).page();
+        }
+        List<Model> rows = exchange.fanout().inspect().documents().stream()
+                .map(status -> new DocumentPages(exchange, snapshot, status).summary())
+                .toList();
+        return new Page("documents", "Documents", 2, new Model().withList("definitions", rows));
+    }
+
+    static DocumentStatus definition(Exchange exchange, String name) {
+        return exchange.fanout().inspect().documents().stream()
+                .filter(status -> status.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> Refusal.notFound(
+                        "There are no documents named \"" + name + "\". The Documents page lists all."));
+    }
+
+    /** Collects the definition's own problems, and those of the children that resolve and refresh its documents. */
+    private void findProblems() {
+        Problems finder = new Problems(exchange);
+        String name = status.name();
+        snapshot.status().problems().stream()
+                .filter(problem ->
+                        problem.subject().equals(name) && problem.kind().startsWith("document_"))
+                .map(finder::reported)
+                .forEach(found -> problems.add(
+                        new Problems.Problem(found.badge(), found.title(), found.cause(), found.remedy(), "", "")));
+        for (ChildSummary child : snapshot.children()) {
+            if (child.name().equals(name + ".resolver")
+                    || child.name().equals(name + ".refresher")
+                    || child.name().startsWith(name + ".from.")) {
+                problems.addAll(finder.of(child, snapshot.status()));
+            }
+        }
+        problems.sort(Problems.MOST_URGENT_FIRST);
+    }
+
+    private Badge badge() {
+        if (status.heldDeletions() > 0) {
+            return Badge.bad("Deletions held");
+        } else if (status.failing() > 0) {
+            return Badge.bad("Failing");
+        } else if (!problems.isEmpty()) {
+            return problems.get(0).badge();
+        } else if (snapshot.children().stream()
+                .anyMatch(child ->
+                        child.name().equals(status.name() + ".refresher") && child.is(Children.State.DETACHED))) {
+            return Badge.idle("Detached");
+        } else if (status.refreshedAt().isEmpty()) {
+            return Badge.info("Backfilling");
+        }
+        return status.refreshes() > 0 ? Badge.info("Refreshing") : Badge.ok("Healthy");
+    }
+
+    private Model summary() {
+        return new Model()
+                .with("name", status.name())
+                .with("pageUrl", exchange.documentsUrl(status.name()))
+                .with("badge", badge().model())
+                .with("documents", status.documents())
+                .with("changes", status.changes())
+                .with("late", status.late())
+                .with("refreshedAt", status.refreshedAt().map(Formats::time))
+                .with("refreshCount", status.refreshes())
+                .with("done", status.refreshDone())
+                .with("total", status.refreshTotal())
+                .with("held", status.heldDeletions())
+                .with("failing", status.failing());
+    }
+
+    private Page page() {
+        String name = status.name();
+        Inspector inspector = exchange.fanout().inspect();
+        Model model = summary()
+                .withList(
+                        "problems",
+                        problems.stream().map(Problems.Problem::model).toList())
+                .withList(
+                        "refreshes",
+                        inspector.documentRefreshes(name, MAX_ROWS).stream()
+                                .map(this::row)
+                                .toList())
+                .withList(
+                        "failures",
+                        inspector.documentFailures(name, MAX_ROWS).stream()
+                                .map(this::row)
+                                .toList())
+                .with("refreshesCutAt", status.refreshes() > MAX_ROWS ? MAX_ROWS : 0)
+                .with("failuresCutAt", status.failing() > MAX_ROWS ? MAX_ROWS : 0)
+                .with(
+                        "refreshAll",
+                        exchange.button("Refresh all", "refresh-documents", "definition", name, "scope", "all"))
+                .with("confirmDeletions", exchange.button("Confirm deletions", "confirm-deletions", "definition", name))
+                .with("idsUrl", exchange.url("/actions/refresh-documents", "definition", name, "scope", "ids"));
+        return new Page("definition", name, 2, model);
+    }
+
+    private Model row(DocumentRefresh refresh) {
+        String number = Long.toString(refresh.number());
+        Badge badge = switch (refresh.state()) {
+            case "held" -> Badge.bad("Held");
+            case "running" -> Badge.info("Running");
+            default -> refresh.error().isPresent() ? Badge.bad("Failing") : Badge.idle("Waiting");
+        };
+        return new Model()
+                .with("number", number)
+                .with("reason", refresh.reason())
+                .with("badge", badge.model())
+                .with("done", refresh.done())
+                .with("total", refresh.total())
+                .with("percent", refresh.done() * 100 / Math.max(1, refresh.total()))
+                .with("held", refresh.heldDeletions())
+                .with("at", Formats.time(refresh.requestedAt()))
+                .with("error", refresh.error())
+                .with(
+                        "cancel",
+                        refresh.isCancellable()
+                                ? exchange.button(
+                                        "Cancel", "cancel-refresh", "definition", status.name(), "refresh", number)
+                                : null);
+    }
+
+    private Model row(DocumentFailure failure) {
+        String id = failure.id();
+        return new Model()
+                .with("id", Formats.shortened(id, MAX_ID_CHARS))
+                .with("cause", failure.cause())
+                .with("attempts", failure.attempts())
+                .with("at", Formats.time(failure.failedAt()))
+                .with(
+                        "retry",
+                        id.isEmpty() || id.length() > MAX_ID_CHARS
+                                ? null
+                                : exchange.button(
+                                        "Refresh",
+                                        "refresh-documents",
+                                        "definition",
+                                        status.name(),
+                                        "scope",
+                                        "id",
+                                        "id",
+                                        id));
+    }
+}

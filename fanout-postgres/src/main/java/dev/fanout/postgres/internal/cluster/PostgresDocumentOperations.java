@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.cluster;
+
+import dev.fanout.Inspector.DocumentFailure;
+import dev.fanout.Inspector.DocumentRefresh;
+import dev.fanout.Inspector.DocumentStatus;
+import dev.fanout.StartRefusedException;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.internal.DocumentOperations;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Uses only the public views and functions of documents, so the reader role can read and the runner role can act. */
+final class PostgresDocumentOperations implements DocumentOperations {
+
+    private final StoreContext storeContext;
+
+    PostgresDocumentOperations(StoreContext storeContext) {
+        this.storeContext = storeContext;
+    }
+
+    @FunctionalInterface
+    private interface Arguments {
+        Parameters addTo(Parameters parameters) throws SQLException;
+    }
+
+    @Override
+    public List<DocumentStatus> statuses() {
+        return read("cluster/read-document-status", parameters -> parameters, PostgresDocumentOperations::status);
+    }
+
+    private static DocumentStatus status(ResultSet row) throws SQLException {
+        return new DocumentStatus(
+                row.getString("definition"),
+                row.getLong("documents"),
+                row.getLong("changes"),
+                Duration.ofMillis(row.getLong("late")),
+                Optional.ofNullable(row.getObject("refreshed_at", Long.class)).map(EventRowMapper::instant),
+                row.getLong("refreshes"),
+                row.getLong("refresh_done"),
+                row.getLong("refresh_total"),
+                row.getLong("held_deletions"),
+                row.getLong("failing"));
+    }
+
+    @Override
+    public List<DocumentRefresh> refreshes(String definition, int limit) {
+        return read(
+                "cluster/read-document-refreshes",
+                parameters -> parameters.add(definition).add(limit),
+                row -> new DocumentRefresh(
+                        row.getLong("refresh"),
+                        row.getString("reason"),
+                        row.getString("state"),
+                        row.getLong("done"),
+                        row.getLong("total"),
+                        row.getLong("held_deletions"),
+                        EventRowMapper.instant(row.getLong("requested_at")),
+                        Optional.ofNullable(row.getString("error"))));
+    }
+
+    @Override
+    public List<DocumentFailure> failures(String definition, int limit) {
+        return read(
+                "cluster/read-document-failures",
+                parameters -> parameters.add(definition).add(limit),
+                row -> new DocumentFailure(
+                        row.getString("id"),
+                        row.getString("cause"),
+                        row.getInt("attempts"),
+                        EventRowMapper.instant(row.getLong("failed_at")),
+                        EventRowMapper.instant(row.getLong("retry_at"))));
+    }
+
+    private <R> List<R> read(String name, Arguments arguments, MultiResults.Reader<R> reader) {
+        return storeContext.connectionRunner().autocommit("reading the state of documents", connection -> {
+            String sql = storeContext.statements().chain("jdbc/plan-by-index", name);
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                arguments.addTo(Parameters.of(statement));
+                return MultiResults.of(statement).skip(1).all(reader);
+            }
+        });
+    }
+
+    @Override
+    public void refresh(String definition, @Nullable List<String> ids) {
+        String[] values = ids == null ? new String[0] : ids.toArray(String[]::new);
+        storeContext
+                .connectionRunner()
+                .transaction(
+                        "requesting a refresh of documents",
+                        connection -> call(
+                                connection,
+                                "cluster/refresh-documents",
+                                parameters -> parameters
+                                        .add(definition)
+                                        .add(ids != null)
+                                        .add(values)));
+    }
+
+    @Override
+    public long confirmDeletions(String definition, long atMost) {
+        return storeContext.connectionRunner().transaction("confirming deletions of documents", connection -> {
+            long held =
+                    call(connection, "cluster/confirm-document-deletions", parameters -> parameters.add(definition));
+            if (held > atMost) {
+                // The exception rolls the confirmation back.
+                throw new StartRefusedException(
+                        "documents " + definition + " now have " + held + " held deletions, not " + atMost
+                                + "; nothing was changed. Check the query, and confirm again");
+            }
+            return held;
+        });
+    }
+
+    @Override
+    public boolean cancelRefresh(long refresh) {
+        long cancelled = storeContext
+                .connectionRunner()
+                .transaction(
+                        "cancelling a refresh of documents",
+                        connection -> call(
+                                connection, "cluster/cancel-document-refresh", parameters -> parameters.add(refresh)));
+        return cancelled > 0;
+    }
+
+    /** Runs the first statement of a durable transaction, which returns one number. */
+    private long call(Connection connection, String name, Arguments arguments) throws SQLException {
+        String sql = storeContext.statements().chain("jdbc/begin-engine", "jdbc/commit-durably", name);
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            arguments.addTo(Parameters.of(statement).add(storeContext.idleTimeout()));
+            return MultiResults.of(statement).skip(3).number();
+        }
+    }
+}
