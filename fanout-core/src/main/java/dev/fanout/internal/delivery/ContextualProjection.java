@@ -13,11 +13,13 @@ public record ContextualProjection(Projection target, DeliveryContext context) i
 
     @Override
     public Outcome apply(Event event) throws Exception {
-        return ContextCalls.callAndClose(context.open(event.entity().tenant()), () -> target.apply(event));
+        return ContextCalls.callAndClose(
+                ContextCalls.open(context, event.entity().tenant()), () -> target.apply(event));
     }
 
     @Override
     public List<Outcome> apply(List<Event> batch) throws Exception {
-        return ContextCalls.callAndClose(context.open(batch.get(0).entity().tenant()), () -> target.apply(batch));
+        return ContextCalls.callAndClose(
+                ContextCalls.open(context, batch.get(0).entity().tenant()), () -> target.apply(batch));
     }
 }

@@ -46,7 +46,7 @@ public record PerTenantDelivery<T>(
         }
         AutoCloseable opened;
         try {
-            opened = ContextCalls.requireOpened(context.open(tenant));
+            opened = ContextCalls.open(context, tenant);
         } catch (Throwable failure) {
             return List.of(new CallResult(events, DeliveryResult.failed(failure)));
         }

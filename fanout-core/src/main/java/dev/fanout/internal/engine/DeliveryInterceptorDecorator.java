@@ -81,7 +81,7 @@ public final class DeliveryInterceptorDecorator {
         ConsumerSpec.Handler target = spec.handler();
         return new ConsumerSpec(
                 item -> ContextCalls.callAndClose(
-                        context.open(item.event().entity().tenant()), () -> target.handle(item)),
+                        ContextCalls.open(context, item.event().entity().tenant()), () -> target.handle(item)),
                 spec.concurrency(),
                 spec.lease(),
                 spec.tenant(),

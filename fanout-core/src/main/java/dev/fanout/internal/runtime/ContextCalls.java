@@ -1,15 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.runtime;
 
+import dev.fanout.DeliveryContext;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 
-/** Runs code inside a {@link dev.fanout.DeliveryContext}. */
+/** Runs code inside a {@link DeliveryContext}. */
 public final class ContextCalls {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(ContextCalls.class);
 
+    /** The tenant of the changes that the documents module records. The application does not know it. */
+    private static final String DOCUMENT_CHANGES_TENANT = "fanout.documents";
+
     private ContextCalls() {}
+
+    /** Opens the context of one of the application's tenants. */
+    public static AutoCloseable open(DeliveryContext context, String tenant) throws Exception {
+        return tenant.equals(DOCUMENT_CHANGES_TENANT) ? () -> {} : requireOpened(context.open(tenant));
+    }
 
     /** Runs the code and closes the context. A failure to close must not repeat work that has been committed. */
     public static <R> R callAndClose(AutoCloseable opened, Callable<R> code) throws Exception {
