@@ -34,6 +34,7 @@ final class Analyzer {
     private final Map<String, Dependency> dependencies = new TreeMap<>();
     private final Map<Relation, Map<String, List<Column>>> watched = new LinkedHashMap<>();
     private final Set<String> unindexed = new TreeSet<>();
+    private final Set<String> doubtfulClauses = new TreeSet<>();
 
     /** The part of the definition that is being checked, for error messages. */
     private String subject = "the query";
@@ -66,11 +67,17 @@ final class Analyzer {
             subject = "view " + oneLine(definition.view);
             Relation view = relation("view", definition.view);
             source = source(view.qualified());
+            requireIndependent(view, source);
             reads = catalog.reads(view);
         } else {
             String query = Objects.requireNonNull(definition.query);
             source = source(Sql.subquery(Sql.withoutParameters(query)));
-            reads = catalog.reads(query);
+            reads = catalog.asView(query, view -> {
+                requireIndependent(view, source);
+                return catalog.reads(view).stream()
+                        .filter(read -> !read.isRelation() || read.oid() != view.oid())
+                        .toList();
+            });
         }
         for (Definition.Table table : definition.tables) {
             watch(table, source);
@@ -113,6 +120,16 @@ final class Analyzer {
         return new Plan.Source(from, id, Catalog.find(columns, "tenant").isPresent(), definition.loader == null);
     }
 
+    private void requireIndependent(Relation view, Plan.Source source) throws SQLException {
+        Independence.Findings findings = Independence.check(catalog, view, source.id());
+        if (!findings.faults().isEmpty()) {
+            throw definition.refused(subject + " uses " + String.join(", and ", findings.faults())
+                    + ", so a document depends on the rows of other documents and would miss their changes;"
+                    + " remove the clause, or confine it to one id with PARTITION BY or a correlated subquery");
+        }
+        doubtfulClauses.addAll(findings.doubts());
+    }
+
     private void watch(Definition.Table table, Plan.Source source) throws SQLException {
         String what = "table " + oneLine(table.name());
         subject = what;
@@ -141,7 +158,12 @@ final class Analyzer {
         }
         subject = "the lookup of " + owner;
         String from = Sql.subquery(lookup);
-        int parameters = catalog.parameters(from);
+        List<Boolean> arrays = catalog.parameters(from);
+        if (arrays.contains(false)) {
+            throw definition.refused(subject + " uses ? as a single value, but it is an array of keys;"
+                    + " write = any(?), as in: where brand_id = any(?)");
+        }
+        int parameters = arrays.size();
         if (parameters == 0 || parameters % width != 0) {
             throw definition.refused(subject + " has " + parameters + " parameters; give it one array for each of the "
                     + width + " key columns, as in: where brand_id = any(?)");
@@ -262,6 +284,14 @@ final class Analyzer {
                     "document_lookup",
                     String.join("; ", unindexed),
                     "Create an index that starts with the column that the lookup searches or joins."));
+        }
+        if (!doubtfulClauses.isEmpty()) {
+            warnings.add(warning(
+                    "document_query",
+                    "a subquery uses " + String.join(", and ", doubtfulClauses)
+                            + ", so a document may depend on the rows of other documents",
+                    "Correlate the subquery with the document's row, or check that the lookups of its tables"
+                            + " select every document that a change can affect."));
         }
         List<String> functions = reads.stream()
                 .filter(read -> read.kind().equals("function"))

@@ -3,15 +3,18 @@ package dev.fanout.documents;
 
 import dev.fanout.FanoutException;
 import java.sql.Connection;
+import java.sql.ParameterMetaData;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.sql.Types;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -41,6 +44,12 @@ final class Catalog {
         boolean holdsRows() {
             return isRelation() && "rpmf".contains(kind);
         }
+    }
+
+    /** Reads something about a view. */
+    @FunctionalInterface
+    interface Examination<R> {
+        R of(Relation view) throws SQLException;
     }
 
     private static final String TEMPORARY_VIEW = "pg_temp.fanout_documents";
@@ -98,9 +107,15 @@ final class Catalog {
         return FanoutException.oneLine(columns.stream().map(Plan.Column::name).collect(Collectors.joining(", ")));
     }
 
-    int parameters(String from) throws SQLException {
+    /** Returns for each parameter whether the server expects an array. */
+    List<Boolean> parameters(String from) throws SQLException {
         try (PreparedStatement statement = tx.prepareStatement("select from " + from + " d")) {
-            return statement.getParameterMetaData().getParameterCount();
+            ParameterMetaData parameters = statement.getParameterMetaData();
+            List<Boolean> arrays = new ArrayList<>();
+            for (int i = 1; i <= parameters.getParameterCount(); i++) {
+                arrays.add(parameters.getParameterType(i) == Types.ARRAY);
+            }
+            return arrays;
         }
     }
 
@@ -146,16 +161,22 @@ final class Catalog {
                 view.oid());
     }
 
-    /** Returns what a query reads. PostgreSQL records that only for a view, so this creates one for a moment. */
-    List<Read> reads(String query) throws SQLException {
+    /** Examines a query as a temporary view, because only for a view does PostgreSQL record what it reads. */
+    <R> R asView(String query, Examination<R> examination) throws SQLException {
         Savepoint before = tx.setSavepoint();
         Sql.script(tx, "create view " + TEMPORARY_VIEW + " as " + Sql.subquery(query));
-        Relation view = relation(TEMPORARY_VIEW).orElseThrow();
-        List<Read> reads = reads(view).stream()
-                .filter(read -> !read.isRelation() || read.oid() != view.oid())
-                .toList();
+        R result = examination.of(relation(TEMPORARY_VIEW).orElseThrow());
         tx.rollback(before);
-        return reads;
+        return result;
+    }
+
+    /** Returns the parsed query of a view, or nothing for another kind of relation. */
+    List<Tree> tree(String oid) throws SQLException {
+        return Sql.query(tx, sql.get("read-tree"), row -> Tree.parse(row.getString(1)), oid);
+    }
+
+    Set<String> equalityOperators() throws SQLException {
+        return Set.copyOf(Sql.texts(tx, "select oid::text from pg_catalog.pg_operator where oprname = '='"));
     }
 
     /** Returns the tables that a query reads completely, even when the planner is told to prefer any index. */
@@ -168,6 +189,19 @@ final class Catalog {
                 .get(0);
         tx.rollback(before);
         return Sql.texts(tx, sql.get("find-scans"), plan);
+    }
+
+    /** Returns what is wrong with a table's triggers. */
+    Optional<String> fault(Triggers triggers) throws SQLException {
+        return Optional.ofNullable(Sql.texts(
+                        tx,
+                        sql.get("read-trigger-fault"),
+                        triggers.schema(),
+                        triggers.table(),
+                        triggers.function(),
+                        triggers.marker(),
+                        triggers.count())
+                .get(0));
     }
 
     String stamp(List<String> relations, List<Long> functions) throws SQLException {

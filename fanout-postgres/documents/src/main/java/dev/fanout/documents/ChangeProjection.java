@@ -27,6 +27,9 @@ final class ChangeProjection implements Projection {
     /** An erased change has lost its keys. */
     @Override
     public List<Outcome> apply(List<Event> batch) {
+        if (batch.stream().anyMatch(event -> event.type().equals(Waiter.BARRIER))) {
+            monitor.checkForBarrier();
+        }
         return resolver.apply(
                 batch,
                 event -> event.deleted()

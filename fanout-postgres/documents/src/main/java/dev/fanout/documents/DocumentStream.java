@@ -193,13 +193,14 @@ public final class DocumentStream {
     }
 
     /**
-     * Waits until a child has applied the effects of all changes that were committed before this call. Does not wait for a
-     * backfill or a refresh.
+     * Waits until a child has applied the effects of all changes that were committed before this call, of the
+     * backfill, and of every refresh that was requested before this call.
      *
      * @param child a child of the documents' stream, or of a stream below it
      * @param timeout the maximum time to wait, while the database responds
      * @return {@code APPLIED}, {@code TIMED_OUT} or {@code REBUILDING}; or {@code PARKED} if the child has caught up but any
-     *     document is failing or parked
+     *     document is failing or parked, or a refresh is held or failing. {@code PARKED} is returned at once while the
+     *     triggers are not in order or the definition does not fit the database
      * @throws IllegalArgumentException if the child does not read these documents
      * @throws StoreUnavailableException if the database is unreachable
      */
@@ -209,11 +210,13 @@ public final class DocumentStream {
 
     /**
      * Waits until a child has one document as it results from the changes that were committed before this call.
+     * Also waits for earlier refreshes, but for the backfill only if the document does not exist yet.
      *
      * @param child a declared child of the documents' stream, or of a stream below it
      * @param id the document's {@linkplain Documents#id id}
      * @param timeout the maximum time to wait, while the database responds
-     * @return the result; {@code PARKED} also if the document is failing, and {@code FILTERED} also if it never existed
+     * @return the result; {@code PARKED} also if the document or a refresh is failing, a refresh is held, or the
+     *     triggers or the definition are not in order; {@code FILTERED} also if the document never existed
      * @throws IllegalArgumentException if the child does not read these documents
      * @throws StoreUnavailableException if the database is unreachable
      */

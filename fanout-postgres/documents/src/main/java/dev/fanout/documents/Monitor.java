@@ -40,6 +40,17 @@ final class Monitor {
         return problems;
     }
 
+    /** Checks now, so that a waiting caller finds the backfill or a repair among the refreshes. */
+    void checkForBarrier() {
+        try {
+            // Throws if this node cannot run the definition. The barrier must not pass then.
+            context.plan();
+            check();
+        } catch (RuntimeException e) {
+            throw context.outage(e);
+        }
+    }
+
     void check() {
         Optional<String> fault;
         try {

@@ -8,7 +8,6 @@ import dev.fanout.documents.Jobs.Job;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -45,13 +44,17 @@ final class Refresher implements Projection {
     @Override
     public List<Outcome> apply(List<Event> batch) {
         try {
-            Duration pause = throttle.pause();
-            if (!pause.isZero()) {
-                return List.of(Outcome.retry(pause));
+            if (throttle.awaitTurn()) {
+                long start = System.nanoTime();
+                Plan plan = context.plan();
+                throttle.stepped(start, context.call(tx -> step(tx, plan)));
+            } else {
+                // The engine would report Outcome.retry as a failure, so a new event continues the wait.
+                context.call(tx -> {
+                    new Jobs(context, tx).wake();
+                    return true;
+                });
             }
-            long start = System.nanoTime();
-            Plan plan = context.plan();
-            throttle.stepped(start, context.call(tx -> step(tx, plan)));
             return Collections.nCopies(batch.size(), Outcome.applied());
         } catch (RuntimeException e) {
             throw context.outage(e);

@@ -30,6 +30,9 @@ final class Resolver {
 
     private static final int MAX_BULK_KEYS = 50_000;
 
+    /** After this time, the rest of a batch becomes refreshes, which keeps a delivery within the handler timeout. */
+    private static final Duration LONGEST_DELIVERY = Duration.ofSeconds(2);
+
     /** Keys that have changed. The dependency is an event type of {@link Triggers}, or the name of an event child. */
     record Change(String dependency, Collection<String> keys) {}
 
@@ -39,8 +42,18 @@ final class Resolver {
         this.context = context;
     }
 
-    /** Applies as many events as one short transaction can take. An exception from the reader fails the batch. */
+    /** Applies a batch in short transactions. An exception from the reader fails the batch. */
     List<Outcome> apply(List<Event> batch, Function<Event, Change> reader) {
+        long start = System.nanoTime();
+        for (int done = 0; done < batch.size(); ) {
+            boolean late = System.nanoTime() - start > LONGEST_DELIVERY.toNanos();
+            done += applySome(batch.subList(done, batch.size()), reader, late);
+        }
+        return Collections.nCopies(batch.size(), Outcome.applied());
+    }
+
+    /** Applies as many events as one transaction can take, and returns their number. */
+    private int applySome(List<Event> batch, Function<Event, Change> reader, boolean deferAll) {
         List<Change> changes = new ArrayList<>();
         int keys = 0;
         int bulkKeys = 0;
@@ -53,33 +66,30 @@ final class Resolver {
                 keys += change.keys().size();
             }
         }
-        boolean deferBulk = bulkKeys > context.definition().pageSize;
+        int bulkLimit = bulkKeys > context.definition().pageSize ? BULK_KEYS : Integer.MAX_VALUE;
+        int deferAbove = deferAll ? 0 : bulkLimit;
         try {
             if (changes.stream().anyMatch(change -> !change.dependency().equals(Waiter.BARRIER))) {
                 Plan plan = context.plan();
-                context.call(tx -> resolve(tx, plan, changes, deferBulk));
+                context.call(tx -> resolve(tx, plan, changes, deferAbove));
             }
         } catch (RuntimeException e) {
             throw context.outage(e);
         }
-        List<Outcome> outcomes = new ArrayList<>(Collections.nCopies(changes.size(), Outcome.applied()));
-        if (changes.size() < batch.size()) {
-            outcomes.add(Outcome.retry(Duration.ZERO));
-        }
-        return outcomes;
+        return changes.size();
     }
 
     /**
      * Ignores a change of an unknown dependency. Its trigger belongs to another version of the definition, and a refresh
      * follows when that version takes the lock or the trigger is replaced.
      */
-    private boolean resolve(Connection tx, Plan plan, List<Change> changes, boolean deferBulk) throws Exception {
+    private boolean resolve(Connection tx, Plan plan, List<Change> changes, int deferAbove) throws Exception {
         Map<Dependency, Set<String>> now = new HashMap<>();
         Map<Dependency, Set<String>> later = new HashMap<>();
         for (Change change : changes) {
             Dependency dependency = plan.dependencies().get(change.dependency());
             if (dependency != null && !change.keys().isEmpty()) {
-                (deferBulk && change.keys().size() > BULK_KEYS ? later : now)
+                (change.keys().size() > deferAbove ? later : now)
                         .computeIfAbsent(dependency, unused -> new LinkedHashSet<>())
                         .addAll(change.keys());
             }

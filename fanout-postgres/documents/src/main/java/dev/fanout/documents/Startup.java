@@ -118,15 +118,7 @@ final class Startup {
     /** Leaves disabled triggers alone, because an operator may have disabled them for a bulk load. */
     private boolean installIfNeeded(Connection tx, Triggers triggers) throws SQLException {
         Sql.run(tx, "select pg_advisory_xact_lock(hashtextextended(?, 0))", triggers.function());
-        String fault = Sql.texts(
-                        tx,
-                        sql.get("read-trigger-fault"),
-                        triggers.schema(),
-                        triggers.table(),
-                        triggers.function(),
-                        triggers.marker(),
-                        triggers.count())
-                .get(0);
+        String fault = new Catalog(sql, tx).fault(triggers).orElse("");
         boolean needed = "missing".equals(fault) || "outdated".equals(fault);
         if (needed) {
             Sql.script(tx, "set local lock_timeout = '2s';\n" + triggers.script());

@@ -5,6 +5,7 @@ import dev.fanout.Children;
 import dev.fanout.Status;
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /**
@@ -21,6 +22,9 @@ final class Throttle {
 
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(2);
 
+    /** Keeps a delivery short, so that it delays neither a shutdown nor a handover. */
+    private static final Duration LONGEST_BLOCK = Duration.ofMillis(250);
+
     private final Context context;
     private long due = System.nanoTime();
     private long checked = due;
@@ -29,8 +33,21 @@ final class Throttle {
         this.context = context;
     }
 
+    /** Waits briefly, and returns whether the next step may run. */
+    boolean awaitTurn() {
+        long end = System.nanoTime() + LONGEST_BLOCK.toNanos();
+        for (Duration pause = pause(); !pause.isZero(); pause = pause()) {
+            long left = end - System.nanoTime();
+            if (left <= 0 || Thread.currentThread().isInterrupted()) {
+                return false;
+            }
+            LockSupport.parkNanos(Math.min(left, pause.toNanos()));
+        }
+        return true;
+    }
+
     /** Returns how long the next step must wait. */
-    synchronized Duration pause() {
+    private synchronized Duration pause() {
         long now = System.nanoTime();
         if (due - now > 0) {
             return Duration.ofNanos(due - now);

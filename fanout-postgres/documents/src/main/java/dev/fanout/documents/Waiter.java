@@ -17,10 +17,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
@@ -28,7 +30,8 @@ import java.util.function.BooleanSupplier;
  * One caller's wait for the changes that were committed before it.
  *
  * <p>The waiter appends a barrier to the stream of changes. The relay publishes it after those changes, so once the resolver
- * has applied it, they have become documents or refreshes. The waiter then waits for those refreshes, and for the child.
+ * has applied it, they have become documents or refreshes. At a barrier the resolver also requests the backfill, or a refresh
+ * for what the triggers have missed. The waiter then waits for all refreshes that exist by then, and for the child.
  */
 final class Waiter {
 
@@ -38,6 +41,12 @@ final class Waiter {
     private static final int BARRIER_ENTITIES = 16;
     private static final long FIRST_PAUSE = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long LONGEST_PAUSE = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** The tenant is empty unless the document exists. */
+    private record Known(boolean failing, Optional<String> tenant) {}
+
+    /** The database's time, and the request times of the oldest refresh that proceeds and the oldest that cannot. */
+    private record Unfinished(long now, long proceeding, long blocked) {}
 
     private final Context context;
     private final Fanout<Connection> fanout;
@@ -72,7 +81,13 @@ final class Waiter {
 
     /** Waits until the child has passed all documents that the earlier changes caused. */
     Applied all() {
-        if (!awaitResolved() || !awaitLane(context.name()) || !path.stream().allMatch(this::awaitHead)) {
+        if (canMissChanges()) {
+            return Applied.PARKED;
+        }
+        Applied refreshed = awaitResolved() ? awaitRefreshes(true) : Applied.TIMED_OUT;
+        if (refreshed == Applied.TIMED_OUT
+                || !awaitLane(context.name())
+                || !path.stream().allMatch(this::awaitHead)) {
             return Applied.TIMED_OUT;
         }
         String child = path.get(path.size() - 1);
@@ -89,22 +104,20 @@ final class Waiter {
                 .anyMatch(each -> each.parked() > 0
                         && (path.contains(each.child())
                                 || context.definition().resolvingChildren().contains(each.child())));
-        return failing || parked ? Applied.PARKED : Applied.APPLIED;
+        return failing || parked ? Applied.PARKED : refreshed;
     }
 
     /** Waits until the child has applied one document's newest event. */
     Applied one(String id) {
-        if (!awaitResolved()) {
-            return Applied.TIMED_OUT;
+        if (canMissChanges()) {
+            return Applied.PARKED;
         }
-        record Known(boolean failing, Optional<String> tenant) {}
-        Known known = context.call(tx -> Sql.query(
-                        tx,
-                        context.sql().get("read-document"),
-                        row -> new Known(row.getBoolean(1), Optional.ofNullable(row.getString(2))),
-                        context.name(),
-                        id))
-                .get(0);
+        // A document that exists is kept current by its changes, and need not wait for the rest of the backfill.
+        Applied refreshed = awaitResolved() ? awaitRefreshes(known(id).tenant().isEmpty()) : Applied.TIMED_OUT;
+        if (refreshed != Applied.APPLIED) {
+            return refreshed;
+        }
+        Known known = known(id);
         if (known.failing()) {
             return Applied.PARKED;
         }
@@ -124,6 +137,32 @@ final class Waiter {
                 path.get(path.size() - 1), new Appended(entity, List.of(event), Set.of(context.name()), false), left());
     }
 
+    private Known known(String id) {
+        return context.call(tx -> Sql.query(
+                        tx,
+                        context.sql().get("read-document"),
+                        row -> new Known(row.getBoolean(1), Optional.ofNullable(row.getString(2))),
+                        context.name(),
+                        id))
+                .get(0);
+    }
+
+    /** Must precede the barrier: if the triggers are repaired just before this check, the barrier finds the gap. */
+    private boolean canMissChanges() {
+        if (context.replan().isPresent()) {
+            return true;
+        }
+        List<Triggers> all = context.plan().triggers();
+        return context.call(tx -> {
+            for (Triggers triggers : all) {
+                if (new Catalog(context.sql(), tx).fault(triggers).isPresent()) {
+                    return true;
+                }
+            }
+            return false;
+        });
+    }
+
     private boolean awaitResolved() {
         Definition definition = context.definition();
         if (!awaitBarrier()) {
@@ -138,16 +177,31 @@ final class Waiter {
                 return false;
             }
         }
-        long[] first = largeChanges();
-        return first[1] > first[0] || poll(() -> largeChanges()[1] > first[0]);
+        return true;
     }
 
-    private long[] largeChanges() {
+    /** Waits for the refreshes that exist now. Returns {@code PARKED} if one of them is held or fails. */
+    private Applied awaitRefreshes(boolean backfill) {
+        Unfinished first = unfinished(backfill);
+        AtomicReference<Unfinished> last = new AtomicReference<>(first);
+        if (first.proceeding() <= first.now()
+                && !poll(() -> {
+                    Unfinished next = unfinished(backfill);
+                    last.set(next);
+                    return next.proceeding() > first.now();
+                })) {
+            return Applied.TIMED_OUT;
+        }
+        return Objects.requireNonNull(last.get()).blocked() <= first.now() ? Applied.PARKED : Applied.APPLIED;
+    }
+
+    private Unfinished unfinished(boolean backfill) {
         return context.call(tx -> Sql.query(
                         tx,
-                        context.sql().get("read-oldest-change"),
-                        row -> new long[] {row.getLong(1), row.getLong(2)},
-                        context.name()))
+                        context.sql().get("read-unfinished"),
+                        row -> new Unfinished(row.getLong(1), row.getLong(2), row.getLong(3)),
+                        context.name(),
+                        backfill))
                 .get(0);
     }
 

@@ -7,6 +7,8 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Applied;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import java.io.IOException;
+import java.io.StringReader;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -15,6 +17,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.postgresql.PGConnection;
+import org.postgresql.copy.CopyManager;
 
 /** Changes the tables of one running definition in every way, and compares the store with the view after each test. */
 @FanoutTest
@@ -72,6 +76,19 @@ class ChangesTest {
             node.applied();
             assertThat(Node.stored(database)).as(statement).isEqualTo(Shop.expected(database));
         }
+    }
+
+    @Test
+    void rows_from_copy_become_documents() throws SQLException, IOException {
+        try (Connection connection = database.connect()) {
+            CopyManager copy = connection.unwrap(PGConnection.class).getCopyAPI();
+            copy.copyIn("copy product (id, name) from stdin csv", new StringReader("9001,copied\n9002,copied\n"));
+            node.applied();
+            assertThat(Node.stored(database)).containsKeys("9001", "9002");
+            copy.copyIn("copy review from stdin csv", new StringReader("9001,3,9001\n9002,4,9001\n"));
+        }
+        node.applied();
+        assertThat(Node.stored(database).get("9001")).contains("\"stars\": 7");
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Fanout;
 import dev.fanout.StartRefusedException;
+import dev.fanout.Status;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -57,6 +58,77 @@ class DefinitionTest {
         refused(
                 Documents.of("product").view("product_search").table("product", "id"),
                 "reads public.brand, public.maker");
+    }
+
+    @Test
+    void a_lookup_that_takes_a_single_value_is_refused_with_the_remedy() {
+        for (String condition : List.of("brand_id = ?", "brand_id in (?)", "name = ?")) {
+            refused(
+                    Documents.of("product")
+                            .query(NAMES)
+                            .table("brand", "id", "select id from product where " + condition),
+                    "write = any(?)");
+        }
+    }
+
+    @Test
+    void a_document_that_depends_on_the_rows_of_others_is_refused() {
+        database.execute("create view top as select name, id from product order by views desc, id limit 3;"
+                + " create view top_documents as select to_jsonb(name) as document, id from top");
+        refused(Documents.of("product").view("top_documents").table("product", "id"), "uses LIMIT");
+        for (String query : List.of(
+                NAMES + " order by views desc, id limit 3",
+                NAMES + " fetch first 3 rows only",
+                NAMES + " where id in (select id from top)",
+                NAMES + " p where exists (select from top t where t.id = p.id)",
+                NAMES + " join (select id from top) t using (id)",
+                NAMES + " where id < 0 union all (" + NAMES + " limit 1)",
+                "with t as (" + NAMES + " limit 3) select * from t")) {
+            refused(query(query), "uses LIMIT");
+        }
+        refused(query(NAMES + " offset 1"), "uses OFFSET");
+        refused(query(NAMES + " tablesample system (50)"), "uses TABLESAMPLE");
+        refused(query(NAMES.replace("select", "select distinct on (brand_id)")), "uses DISTINCT ON");
+        for (String window : List.of("order by views", "partition by brand_id")) {
+            refused(query("select id, to_jsonb(rank() over (" + window + ")) as document from product"), "window");
+        }
+    }
+
+    @Test
+    void clauses_within_one_document_are_accepted_and_doubtful_ones_cause_a_warning() throws SQLException {
+        for (String query : List.of(
+                NAMES + " group by id order by id limit all offset 0",
+                NAMES.replace("select", "select distinct on (id)"),
+                NAMES + " p, lateral (select stars as \":a (b}\" from review where product_id = p.id limit 1) r",
+                NAMES + " p where 1 = (select stars from review where product_id = p.id order by id limit 1)",
+                NAMES + " p where exists (with r as (select * from review where product_id = p.id)"
+                        + " select from (select * from r limit 2) s)",
+                NAMES
+                        + " p left join (select distinct on (product_id) product_id from review) r on r.product_id = p.id",
+                "with recursive r (n) as (select 1 union all select n + 1 from r where n < 1) " + NAMES + ", r",
+                "select distinct p.id, to_jsonb(sum(stars) over (partition by r.product_id)) as document"
+                        + " from product p join review r on r.product_id = p.id")) {
+            assertThat(warnings(query)).as(query).isEmpty();
+        }
+        for (String query : List.of(
+                NAMES + " where views >= (select views from product order by 1 desc offset 2 limit 1)",
+                "select p.* from brand b, lateral (" + NAMES + " where brand_id = b.id limit 1) p")) {
+            assertThat(warnings(query)).as(query).containsExactly("document_query");
+        }
+    }
+
+    private static Documents query(String query) {
+        return Documents.of("product").query(query).table("product", "id");
+    }
+
+    private List<String> warnings(String query) throws SQLException {
+        try (Connection tx = database.connect()) {
+            tx.setAutoCommit(false);
+            Definition definition = new Definition("product");
+            definition.query = query;
+            return new Analyzer(definition, new Sql("fanout"), tx)
+                    .analyze().warnings().stream().map(Status.Problem::kind).toList();
+        }
     }
 
     @Test

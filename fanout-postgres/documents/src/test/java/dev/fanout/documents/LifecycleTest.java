@@ -54,7 +54,7 @@ class LifecycleTest {
 
             try (Node next = new Node(database.pool(6), query(newQuery))) {
                 database.execute("update product set views = id, name = 'during the deploy' where id % 2 = 0");
-                next.applied();
+                Node.eventually(() -> assertThat(Node.stored(database).get("4")).contains("during the deploy"));
                 old.fanout.close();
                 database.execute("update product set views = 7 where id = 3");
                 Map<String, String> expected = Node.rows(database, newQuery);

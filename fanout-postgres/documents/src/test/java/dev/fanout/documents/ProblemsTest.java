@@ -101,6 +101,7 @@ class ProblemsTest {
             database.execute(Shop.VIEW + " and p.id < 3");
             Node.eventually(() -> assertThat(node.problemKinds()).containsExactly("document_deletions"));
             assertThat(node.documents.state().heldDeletions()).isEqualTo(28);
+            assertThat(node.documents.awaitApplied("store", Node.PATIENCE)).isEqualTo(Applied.PARKED);
             assertThat(Node.stored(database)).hasSize(30);
             assertThat(database.number("select fanout.confirm_document_deletions('product')"))
                     .isEqualTo(28);

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Applied;
+import dev.fanout.FanoutListener;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Waits for backfills, refreshes and repairs. */
+@FanoutTest
+class WaitTest {
+
+    private final TestDatabase database;
+
+    WaitTest(TestDatabase database) {
+        this.database = database;
+    }
+
+    @BeforeEach
+    void createTables() {
+        Node.reset(database);
+        Shop.create(database, 30);
+    }
+
+    @Test
+    void a_wait_covers_a_paced_backfill_and_refresh_and_no_delivery_fails() {
+        List<String> failed = new CopyOnWriteArrayList<>();
+        FanoutListener listener = new FanoutListener() {
+            @Override
+            public void failed(String child, int partition, int attempt, @Nullable Throwable cause, Duration pause) {
+                failed.add(child);
+            }
+        };
+        Documents paced = Shop.documents().pageSize(10).refreshRate(25);
+        try (Node node = new Node(database.pool(6), paced, b -> b.listener(listener))) {
+            node.applied();
+            assertThat(Node.stored(database)).hasSize(30);
+
+            database.execute("set session_replication_role = replica; update product set name = 'unseen';"
+                    + " reset session_replication_role");
+            node.documents.refresh();
+            node.applied();
+            assertThat(Node.stored(database)).isEqualTo(Shop.expected(database));
+
+            // The partitioned table records one change per row, so one batch exceeds a page.
+            database.execute("update review set stars = stars + 1");
+            node.applied();
+            assertThat(Node.stored(database)).isEqualTo(Shop.expected(database));
+            assertThat(failed).isEmpty();
+        }
+    }
+
+    @Test
+    void a_wait_does_not_succeed_until_what_the_triggers_missed_is_repaired() {
+        try (Node node = new Node(database.pool(6), Shop.documents())) {
+            assertThat(node.documents.awaitApplied("store", 30, Node.PATIENCE)).isEqualTo(Applied.APPLIED);
+            assertThat(Node.stored(database)).containsKey("30");
+            String function = database.text(
+                    "select tgfoid::regproc::text from pg_trigger where tgname like 'fanout_product_brand%' limit 1");
+            for (String fault :
+                    List.of("alter table brand disable trigger user", "drop function " + function + " cascade")) {
+                database.execute(fault + "; update brand set name = name || '!'");
+                assertThat(node.documents.awaitApplied("store", Node.PATIENCE)).isEqualTo(Applied.PARKED);
+                assertThat(node.documents.awaitApplied("store", 1, Node.PATIENCE))
+                        .isEqualTo(Applied.PARKED);
+
+                database.execute(Shop.documents().triggerSql(database.dataSource()));
+                database.execute("alter table brand enable trigger user");
+                node.applied();
+                assertThat(Node.stored(database)).isEqualTo(Shop.expected(database));
+            }
+        }
+    }
+}
