@@ -76,8 +76,8 @@ class HistoryPolicyTest extends HistoryPolicyScenarios<Connection> {
         awaitVersions(node, A);
         assertThat(database.number("select count(*) from fanout.event")).isEqualTo(3_201);
         // A later pass removes the summaries of the expired log.
-        eventually(() ->
-                assertThat(database.number("select count(*) from fanout.log_chunk")).isEqualTo(2));
+        eventually(() -> assertThat(database.number("select count(*) from fanout.log_chunk"))
+                .isEqualTo(2));
 
         expire("slow", 1_100);
         eventually(() ->
