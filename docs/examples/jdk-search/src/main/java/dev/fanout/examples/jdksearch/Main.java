@@ -14,7 +14,6 @@ import java.io.PrintStream;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 
 /** Indexes three tables in Lucene, changes them with plain SQL, and prints what searches find. */
 public final class Main {
@@ -63,7 +62,7 @@ public final class Main {
             fanout.start();
 
             out.println("Indexing the " + database.number("select count(*) from class") + " existing classes");
-            awaitBackfill(classes);
+            awaitIndex(classes);
             show(classes, index, out);
 
             for (String sql : List.of(
@@ -79,23 +78,16 @@ public final class Main {
 
     /** Waits until the index has all committed changes, and searches it. */
     private static void show(DocumentStream classes, ClassIndex index, PrintStream out) throws IOException {
-        Applied result = classes.awaitApplied("search", TIMEOUT);
-        if (result != Applied.APPLIED) {
-            throw new IllegalStateException("The index is not current: " + result + ", " + classes.state());
-        }
+        awaitIndex(classes);
         out.println("  module:java.sql       " + index.search("module", "java.sql"));
         out.println("  module:java.database  " + index.search("module", "java.database"));
         out.println("  name:ResultSet        " + index.search("name", "ResultSet"));
     }
 
-    /** {@code awaitApplied} waits for changes only, so the backfill needs a wait of its own. */
-    private static void awaitBackfill(DocumentStream classes) {
-        long start = System.nanoTime();
-        while (!classes.state().backfilled()) {
-            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
-                throw new IllegalStateException("The backfill did not finish: " + classes.state());
-            }
-            LockSupport.parkNanos(Duration.ofMillis(200).toNanos());
+    private static void awaitIndex(DocumentStream classes) {
+        Applied result = classes.awaitApplied("search", TIMEOUT);
+        if (result != Applied.APPLIED) {
+            throw new IllegalStateException("The index is not current: " + result + ", " + classes.state());
         }
     }
 }
