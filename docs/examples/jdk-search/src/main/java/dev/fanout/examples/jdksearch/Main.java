@@ -62,7 +62,6 @@ public final class Main {
             fanout.start();
 
             out.println("Indexing the " + database.number("select count(*) from class") + " existing classes");
-            awaitIndex(classes);
             show(classes, index, out);
 
             for (String sql : List.of(
@@ -78,16 +77,12 @@ public final class Main {
 
     /** Waits until the index has all committed changes, and searches it. */
     private static void show(DocumentStream classes, ClassIndex index, PrintStream out) throws IOException {
-        awaitIndex(classes);
-        out.println("  module:java.sql       " + index.search("module", "java.sql"));
-        out.println("  module:java.database  " + index.search("module", "java.database"));
-        out.println("  name:ResultSet        " + index.search("name", "ResultSet"));
-    }
-
-    private static void awaitIndex(DocumentStream classes) {
         Applied result = classes.awaitApplied("search", TIMEOUT);
         if (result != Applied.APPLIED) {
             throw new IllegalStateException("The index is not current: " + result + ", " + classes.state());
         }
+        out.println("  module:java.sql       " + index.search("module", "java.sql"));
+        out.println("  module:java.database  " + index.search("module", "java.database"));
+        out.println("  name:ResultSet        " + index.search("name", "ResultSet"));
     }
 }
