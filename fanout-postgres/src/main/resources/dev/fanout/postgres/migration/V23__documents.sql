@@ -283,20 +283,32 @@ select f.definition, f.id, f.cause, f.attempts, f.failed_at, f.retry_at
   from ${schema}.document_failure f;
 
 create view ${schema}.document_status as
-select d.name as definition, d.documents, l.changes, greatest(l.late, clock_timestamp() - j.oldest_change) as late,
-       d.refreshed_at is not null as backfilled, d.refreshed_at, j.refreshes, j.refresh_done, j.refresh_total, j.held_deletions,
-       (select count(*) from ${schema}.document_failure f where f.definition = d.name) as failing
+-- MUST read each source once. Read per definition, the estimated cost is high enough to start the JIT compiler.
+with unresolved as materialized (
+    select d.name as definition, sum(g.behind) as changes, max(g.late) as late
+      from (select h.resource, h.behind, h.late from ${schema}.lag h
+             where h.resource like 'child/%.resolver/%' or h.resource like 'child/%.from.%' offset 0) g
+      join ${schema}.document_definition d
+        on g.resource ^@ ('child/' || d.name || '.resolver/') or g.resource ^@ ('child/' || d.name || '.from.')
+     group by d.name
+), jobs as materialized (
+    select k.definition, count(*) as refreshes, sum(k.done) as done, sum(k.total) as total,
+           sum(k.deletions) filter (where k.state = 'held') as held_deletions,
+           min(k.requested_at) filter (where k.reason = 'change') as oldest_change
+      from ${schema}.document_job k
+     group by k.definition
+), failures as materialized (
+    select f.definition, count(*) as failing from ${schema}.document_failure f group by f.definition
+)
+select d.name as definition, d.documents, coalesce(l.changes, 0)::bigint as changes,
+       greatest(coalesce(l.late, '0'), clock_timestamp() - j.oldest_change) as late,
+       d.refreshed_at is not null as backfilled, d.refreshed_at, coalesce(j.refreshes, 0) as refreshes,
+       coalesce(j.done, 0)::bigint as refresh_done, coalesce(j.total, 0)::bigint as refresh_total,
+       coalesce(j.held_deletions, 0)::bigint as held_deletions, coalesce(f.failing, 0) as failing
   from ${schema}.document_definition d
- cross join lateral (
-       select coalesce(sum(g.behind), 0)::bigint as changes, coalesce(max(g.late), '0') as late
-         from ${schema}.lag g
-        where g.resource ^@ ('child/' || d.name || '.resolver/') or g.resource ^@ ('child/' || d.name || '.from.')) l
- cross join lateral (
-       select count(*) as refreshes, coalesce(sum(k.done), 0)::bigint as refresh_done, coalesce(sum(k.total), 0)::bigint as refresh_total,
-              coalesce(sum(k.deletions) filter (where k.state = 'held'), 0)::bigint as held_deletions,
-              min(k.requested_at) filter (where k.reason = 'change') as oldest_change
-         from ${schema}.document_job k
-        where k.definition = d.name) j;
+  left join unresolved l on l.definition = d.name
+  left join jobs j on j.definition = d.name
+  left join failures f on f.definition = d.name;
 
 -- One row per definition and kind. Nodes copy the rows into the status, and the doctor reads them directly.
 create view ${schema}.document_problems as
