@@ -718,6 +718,9 @@
                 <onlyModified>true</onlyModified>
                 <excludes>
                   <exclude>*.internal</exclude>
+                  <!-- Annotation elements with a default, which japicmp takes for abstract methods. Remove with the next baseline. -->
+                  <exclude>dev.fanout.spring.boot.FanoutConsumer#retrySchedule()</exclude>
+                  <exclude>dev.fanout.spring.boot.FanoutProjection#retrySchedule()</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
