@@ -2,6 +2,7 @@
 package dev.fanout.internal.retention;
 
 import dev.fanout.Settings;
+import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
@@ -83,8 +84,20 @@ public final class HistoryRetentionWorker implements Worker {
         return "history-retention";
     }
 
+    /**
+     * Leaves reporting outages to the other workers. This one polls rarely, and not at all once it has lost its lease, so it
+     * would keep the recovery from being reported.
+     */
     @Override
     public NextStep step() {
+        try {
+            return poll();
+        } catch (StoreUnavailableException down) {
+            return NextStep.idleFor(pause);
+        }
+    }
+
+    private NextStep poll() {
         Lease lease = ownedLease.get();
         if (lease == null) {
             return NextStep.idleFor(pause);

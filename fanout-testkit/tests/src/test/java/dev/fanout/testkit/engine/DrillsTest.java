@@ -250,7 +250,10 @@ class DrillsTest {
         append(fanout, 2);
         shelf.forget("a4");
         time.passUntil(() -> !ended.isEmpty(), SOON);
-        assertThat(ended.get(0).cause().orElseThrow()).startsWith("1 of 3 ").endsWith("default/asset/a4");
+        // One of the two changed entities may be compared before its new event is due.
+        assertThat(ended.get(0).cause().orElseThrow())
+                .containsPattern("^1 of [34] ")
+                .endsWith("default/asset/a4");
     }
 
     @Test

@@ -211,6 +211,7 @@ class LagTest {
                 })
                 .build();
         fanout.children().pause("graph");
+        time.pass(Duration.ofSeconds(5)); // the owner notices the pause
         onlyGraph.start();
         append("a");
         time.pass(SOON);

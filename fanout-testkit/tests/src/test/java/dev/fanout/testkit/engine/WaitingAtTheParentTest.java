@@ -98,7 +98,14 @@ class WaitingAtTheParentTest {
         assertThat(full).hasSize(1);
         full.forEach(at -> database.removeRecords(at, ASSETS, 2 * ASSETS - 1));
         fanout.children().resume("to-copies");
-        until(() -> fanout.rebuilds().latest("shelf").orElseThrow().state().isOver());
+        until(() -> {
+            // The loss blocks a switch that has not happened yet.
+            if (fanout.status().problems().stream()
+                    .anyMatch(problem -> problem.kind().equals("switch_blocked"))) {
+                fanout.rebuilds().forceSwitch("shelf");
+            }
+            return fanout.rebuilds().latest("shelf").orElseThrow().state().isOver();
+        });
         drain();
 
         assertThat(fanout.children().list())
