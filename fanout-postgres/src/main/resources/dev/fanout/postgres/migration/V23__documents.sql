@@ -357,6 +357,50 @@ grant execute on function ${schema}.document_append, ${schema}.document_partitio
     ${schema}.document_trigger_fault, ${schema}.refresh_documents, ${schema}.confirm_document_deletions,
     ${schema}.cancel_document_refresh to public;
 
+-- As in V8, with the sequence of document_job, so that raise_sequences and the doctor cover it after a data-only restore.
+create or replace function ${schema}.sequence_marks(p_sample integer) returns table (sequence regclass, highest bigint)
+language sql stable set enable_seqscan = off set jit = off as $$
+    select pg_catalog.pg_get_serial_sequence('${schema}.' || m.name, m.key)::regclass, m.highest
+      from (values
+          ('stream', 'no', greatest((select max(no) from ${schema}.stream), (select max(stream) from ${schema}.log),
+                                    (select max(stream) from ${schema}.tenant_log), (select max(stream) from ${schema}.pruned))::bigint),
+          ('entity', 'no', greatest((select max(no) from ${schema}.entity), (select max(last_entity) from ${schema}.attachment),
+                                    (select max(last_entity) from ${schema}.rebuild))),
+          ('event', 'seq', (select max(seq) from ${schema}.event)),
+          ('frontier', 'no', (select max((select max(f.no) from ${schema}.frontier f where f.lane = l.lane))
+                                from pg_catalog.generate_series(0, 7) l (lane))),
+          ('attachment', 'no', greatest((select max(no) from ${schema}.attachment), (select max(attachment) from ${schema}.cursor),
+                                        (select max(attachment) from ${schema}.gate),
+                                        (select max(attachment) from ${schema}.parked_entity),
+                                        (select max(attachment) from ${schema}.parked_event),
+                                        (select max(attachment) from ${schema}.queue_behind),
+                                        (select max(greatest(attachment, before)) from ${schema}.predecessor),
+                                        (select max(attachment) from ${schema}.rebuild))),
+          ('node', 'id', greatest((select max(id) from ${schema}.node), (select max(node) from ${schema}.lease))),
+          ('rebuild', 'no', (select max(no) from ${schema}.rebuild)),
+          ('queue', 'no', (select max(no) from ${schema}.queue)),
+          ('queue_instance', 'no', greatest((select max(no) from ${schema}.queue_instance),
+                                            (select max(instance) from ${schema}.queue_flight),
+                                            (select max(instance) from ${schema}.queue_behind))),
+          ('queue_item', 'no', (select max(greatest(
+                                           (select max(q.no) from ${schema}.queue_item q where q.instance = i.no),
+                                           (select max(h.no) from ${schema}.queue_held h where h.instance = i.no),
+                                           (select greatest(f.floor - 1, (select max(n) from pg_catalog.unnest(f.items) n))
+                                              from ${schema}.queue_flight f where f.instance = i.no order by f.step desc limit 1)))
+                                  from (select no from ${schema}.queue_instance order by no desc limit p_sample) i)),
+          ('rollup_part', 'no', (select max(p.no) from (select no from ${schema}.rollup_part limit p_sample) p)),
+          ('document_job', 'no', (select max(no) from ${schema}.document_job))
+      ) m (name, key, highest)
+    union all
+    select '${schema}.queue_change'::regclass,
+           (select max((select max(i.change) from ${schema}.queue_instance i where i.queue = q.no)) from ${schema}.queue q)
+    union all
+    select ('${schema}.outbox_lane_' || l.lane)::regclass,
+           greatest((select max(o.id) from ${schema}.outbox o where o.lane = l.lane),
+                    (select f.mark from ${schema}.frontier f where f.lane = l.lane order by f.no desc limit 1))
+      from pg_catalog.generate_series(0, 7) l (lane)
+$$;
+
 -- Existing readers, appenders and runners get what script/grants.sql gives them.
 do $$
 declare
