@@ -46,6 +46,7 @@ public final class ChildSpec<T> {
     private List<Duration> retrySchedule = List.of();
     private @Nullable String origin;
     private @Nullable String renamedFrom;
+    private @Nullable Audit audit;
 
     private ChildSpec(String name) {
         this.name = name;
@@ -67,6 +68,7 @@ public final class ChildSpec<T> {
         this.retrySchedule = other.retrySchedule;
         this.origin = other.origin;
         this.renamedFrom = other.renamedFrom;
+        this.audit = other.audit;
     }
 
     /**
@@ -273,6 +275,34 @@ public final class ChildSpec<T> {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.latestOnly = true;
         return copy;
+    }
+
+    /**
+     * Audits the projection's store with the {@linkplain Audit#defaults() default settings}.
+     *
+     * @return the declaration
+     */
+    public ChildSpec<T> audit() {
+        return audit(Audit.defaults());
+    }
+
+    /**
+     * Continuously compares the content of the projection's store with the expected values, and reports differences in
+     * the status. The audit has the child's name. It is refused when the engine is built unless it has a {@linkplain
+     * Audit#store(AuditedStore) store} and a {@linkplain Audit#source(AuditSource) source}, or their defaults apply.
+     *
+     * @param settings the audit's settings
+     * @return the declaration
+     */
+    public ChildSpec<T> audit(Audit settings) {
+        ChildSpec<T> copy = new ChildSpec<>(this);
+        copy.audit = Objects.requireNonNull(settings, "settings");
+        return copy;
+    }
+
+    /** {@return the settings of the child's audit, or null if it has none} */
+    public @Nullable Audit auditSettings() {
+        return audit;
     }
 
     /**

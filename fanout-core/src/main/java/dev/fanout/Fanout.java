@@ -2,6 +2,7 @@
 package dev.fanout;
 
 import dev.fanout.internal.admin.AppliedAwaiter;
+import dev.fanout.internal.admin.DefaultAudits;
 import dev.fanout.internal.admin.DefaultChildren;
 import dev.fanout.internal.admin.DefaultInspector;
 import dev.fanout.internal.admin.DefaultQueue;
@@ -354,6 +355,11 @@ public final class Fanout<T> implements AutoCloseable {
     /** {@return the read-only API for the stored topology, an entity's deliveries and a stream's latest records} */
     public Inspector inspect() {
         return new DefaultInspector(engine);
+    }
+
+    /** {@return the results and operations of the audits} */
+    public Audits audits() {
+        return new DefaultAudits(engine);
     }
 
     /** {@return the API for attaching and detaching children at run time, and for managing parked events} */

@@ -54,6 +54,34 @@ public final class FanoutBuilder<T> {
     }
 
     /**
+     * Declares an audit in shadow mode: of a store that fanout does not feed. It needs no stream and no child.
+     *
+     * @param name the audit's name, which no child may have
+     * @param settings the settings, with a source and a store
+     * @return this builder
+     * @throws IllegalArgumentException if the name is invalid
+     * @throws StartRefusedException if the name is taken
+     */
+    public FanoutBuilder<T> audit(String name, Audit settings) {
+        delegate.audit(Names.check("audit", name), Objects.requireNonNull(settings, "settings"));
+        return this;
+    }
+
+    /**
+     * Sets the default source for the audits of a stream's children, and of the children of its child streams. A
+     * documents definition does this for its stream.
+     *
+     * @param stream the stream's name
+     * @param source the expected values of the stream's entities
+     * @return this builder
+     * @throws IllegalArgumentException if the name is invalid
+     */
+    public FanoutBuilder<T> auditSource(String stream, AuditSource source) {
+        delegate.auditSource(Names.check("stream", stream), Objects.requireNonNull(source, "source"));
+        return this;
+    }
+
+    /**
      * Registers a filter function for use with {@link ChildSpec#filter(String)}. Only its name is stored and displayed,
      * so it must give the same result in every process that runs the child. It must be fast: the delivery thread calls
      * it for every event of the stream. An exception fails that event, as an exception from a projection does.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import dev.fanout.Audit;
+import dev.fanout.AuditSource;
 import dev.fanout.ChildSpec;
 import dev.fanout.Codec;
 import dev.fanout.DeliveryContext;
@@ -49,6 +51,8 @@ public final class EngineBuilder<T> {
     private final Map<String, ChildSpec<T>> children = new LinkedHashMap<>();
     private final Map<String, Predicate<Event>> filters = new LinkedHashMap<>();
     private final Map<String, Function<Payload, Predicate<Event>>> instanceFilters = new LinkedHashMap<>();
+    private final Map<String, Audit> shadowAudits = new LinkedHashMap<>();
+    private final Map<String, AuditSource> auditSources = new LinkedHashMap<>();
     private final List<FanoutListener> addedListeners = new ArrayList<>();
     private final List<FanoutInterceptor> interceptors = new ArrayList<>();
     private final List<Upcaster> upcasters = new ArrayList<>();
@@ -93,6 +97,17 @@ public final class EngineBuilder<T> {
             throw new StartRefusedException("two instance filters are named '" + name
                     + "': instances refer to them by name, so names must be unique");
         }
+    }
+
+    public void audit(String name, Audit audit) {
+        if (shadowAudits.putIfAbsent(name, audit) != null) {
+            throw new StartRefusedException("two audits are named '" + name
+                    + "': the findings are stored under the name, so names must be unique");
+        }
+    }
+
+    public void auditSource(String stream, AuditSource source) {
+        auditSources.put(stream, source);
     }
 
     public void upcaster(Upcaster value) {
