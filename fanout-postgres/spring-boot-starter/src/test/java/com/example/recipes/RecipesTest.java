@@ -7,8 +7,10 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import dev.fanout.Applied;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
+import dev.fanout.documents.DocumentStream;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -68,7 +70,10 @@ class RecipesTest {
         partner = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         partner.createContext("/shipments", this::ship);
         partner.start();
-        database.execute(String.join(";", blocks("sql", "recipes/consume-a-message-once.md")));
+        database.execute(String.join(
+                ";", blocks("sql", "recipes/search-over-existing-tables.md", "recipes/consume-a-message-once.md")));
+        database.execute("insert into brand values (1, 'Acme')");
+        database.execute("insert into product values (1, 'Teapot', 1), (2, 'Kettle', 1), (3, 'Teapot', null)");
         database.execute("create table invoice (order_id text)");
         Path properties = Files.write(
                 directory.resolve("application.properties"),
@@ -76,6 +81,7 @@ class RecipesTest {
                         "properties",
                         "recipes/README.md",
                         "recipes/call-a-partner-api.md",
+                        "recipes/search-over-existing-tables.md",
                         "from-modulith.md",
                         "production.md"));
         Confirmations.Mailer mailer = this::send;
@@ -167,6 +173,29 @@ class RecipesTest {
 
         Drained.await(fanout, TIMEOUT);
         assertThat(database.column("select order_id from invoice")).containsExactly("completed");
+    }
+
+    @Test
+    void the_search_finds_existing_rows_and_follows_plain_sql(TestDatabase database) {
+        ProductSearch search = context.getBean(ProductSearch.class);
+        DocumentStream products = context.getBean(DocumentStream.class);
+        assertThat(products.awaitApplied("product-search", TIMEOUT)).isEqualTo(Applied.APPLIED);
+        assertThat(search.find("teapots")).containsExactlyInAnyOrder("1", "3");
+        assertThat(search.find("acme teapot")).containsExactly("1");
+
+        database.execute("update brand set name = 'Apex'");
+        database.execute("delete from product where id = 3");
+
+        assertThat(products.awaitApplied("product-search", TIMEOUT)).isEqualTo(Applied.APPLIED);
+        assertThat(search.find("apex")).containsExactlyInAnyOrder("1", "2");
+        assertThat(search.find("acme")).isEmpty();
+        assertThat(search.find("teapot")).containsExactly("1");
+
+        database.execute("update product_index set words = 'outdated'");
+        fanout.rebuilds().start("product-search");
+
+        await().atMost(TIMEOUT).until(() -> search.find("apex").size() == 2);
+        assertThat(search.find("teapot")).containsExactly("1");
     }
 
     /** Accepts every email, but loses the first answer for one recipient. */
