@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** Compares schema.md with a migrated database. */
+@FanoutTest
+class SchemaPageTest {
+
+    private static final Pattern NAME = Pattern.compile("`(\\w+)`");
+
+    @Test
+    void the_page_lists_every_table(TestDatabase database) throws IOException {
+        assertThat(documented("Tables"))
+                .containsExactlyInAnyOrderElementsOf(
+                        database.column("select tablename from pg_tables where schemaname = 'fanout'"));
+    }
+
+    @Test
+    void the_page_lists_every_view(TestDatabase database) throws IOException {
+        assertThat(documented("Views"))
+                .containsExactlyInAnyOrderElementsOf(
+                        database.column("select viewname from pg_views where schemaname = 'fanout'"));
+    }
+
+    /** The names in the first column of a section's table. */
+    private static List<String> documented(String section) throws IOException {
+        return Files.readAllLines(Path.of("..", "schema.md")).stream()
+                .dropWhile(line -> !line.equals("## " + section))
+                .skip(1)
+                .takeWhile(line -> !line.startsWith("## "))
+                .filter(line -> line.startsWith("| `"))
+                .flatMap(line ->
+                        NAME.matcher(line.substring(0, line.indexOf(" | "))).results())
+                .map(name -> name.group(1))
+                .toList();
+    }
+}
