@@ -42,8 +42,8 @@ class AggregatesTest {
             Part part = event.payload().as(Part.class);
             return Contribution.to(part.warehouse(), part.pieces());
         });
-        Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                        "parts", s -> s.entities("part").partitions(4))
+        var store = PostgresStore.of(dataSource);
+        Fanout<Connection> fanout = Fanout.builder(store).stream("parts", s -> s.entities("part"))
                 .child("stock", c -> c.of("parts").transactional(stock).fromBeginning())
                 .build();
         // end

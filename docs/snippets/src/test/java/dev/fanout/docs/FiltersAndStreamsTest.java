@@ -39,19 +39,12 @@ class FiltersAndStreamsTest {
             Projection typesIndex = telling("types");
             Projection publicSite = telling("site");
             // snippet: filters
-            Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                            "assets", s -> s.entities("asset").partitions(4))
+            Filter types = Filter.type("asset.*").where("payload.kind").in("class", "record");
+            var store = PostgresStore.of(dataSource);
+            Fanout<Connection> fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
                     .filter("only-public", event -> !event.headers().containsKey("internal"))
-                    .child(
-                            "types-index",
-                            c -> c.of("assets")
-                                    .filter(Filter.type("asset.*")
-                                            .where("payload.kind")
-                                            .in("class", "record"))
-                                    .projection(typesIndex))
-                    .child(
-                            "public-site",
-                            c -> c.of("assets").filter("only-public").projection(publicSite))
+                    .child("types-index", c -> c.of("assets").filter(types).projection(typesIndex))
+                    .child("public", c -> c.of("assets").filter("only-public").projection(publicSite))
                     .build();
             // end
             try (fanout) {
@@ -62,7 +55,7 @@ class FiltersAndStreamsTest {
                 assertThat(became).isEqualTo(Applied.FILTERED);
                 assertThat(fanout.awaitApplied("types-index", record, Duration.ofSeconds(30)))
                         .isEqualTo(Applied.APPLIED);
-                assertThat(fanout.awaitApplied("public-site", module, Duration.ofSeconds(30)))
+                assertThat(fanout.awaitApplied("public", module, Duration.ofSeconds(30)))
                         .isEqualTo(Applied.APPLIED);
             }
         }
@@ -75,12 +68,12 @@ class FiltersAndStreamsTest {
         try (HikariDataSource dataSource = database.pool(4)) {
             Projection auditTable = telling("audit");
             // snippet: child-stream
-            Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                            "assets", s -> s.entities("asset").partitions(4))
-                    .stream("audit", s -> s.partitions(16).partitioner(StreamSpec.Partitioner.TENANT))
-                    .child("assets-to-audit", c -> c.of("assets").filter(Filter.type("asset.*")).stream("audit"))
-                    .child("audit-table", c -> c.of("audit").projection(auditTable))
-                    .build();
+            var builder = Fanout.builder(PostgresStore.of(dataSource));
+            builder.stream("assets", s -> s.entities("asset").partitions(4));
+            builder.stream("audit", s -> s.partitions(16).partitioner(StreamSpec.Partitioner.TENANT));
+            builder.child("assets-to-audit", c -> c.of("assets").filter(Filter.type("asset.*")).stream("audit"));
+            builder.child("audit-table", c -> c.of("audit").projection(auditTable));
+            Fanout<Connection> fanout = builder.build();
             // end
             try (fanout) {
                 fanout.start();

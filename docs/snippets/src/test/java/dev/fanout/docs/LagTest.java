@@ -42,8 +42,8 @@ class LagTest {
         LagLimits limits = LagLimits.defaults().late(Duration.ofSeconds(1)).stuck(Duration.ofSeconds(2));
         try (HikariDataSource dataSource = database.pool(4)) {
             // snippet: lag-listener
-            Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                            "assets", s -> s.entities("asset"))
+            var store = PostgresStore.of(dataSource);
+            Fanout<Connection> fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
                     .child("search", c -> c.of("assets").projection(search))
                     .lagLimits(limits)
                     .listener(new FanoutListener() {

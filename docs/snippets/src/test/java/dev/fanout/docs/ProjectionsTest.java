@@ -83,8 +83,8 @@ class ProjectionsTest {
         NamesCache cache = new NamesCache();
         DataSource dataSource = database.pool(5);
         // snippet: declare-projections
-        Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                        "assets", s -> s.entities("asset"))
+        var store = PostgresStore.of(dataSource);
+        Fanout<Connection> fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
                 .child("names-table", c -> c.of("assets").transactional(new NamesTable()))
                 .child("names-cache", c -> c.of("assets").selfGated(cache))
                 .build();

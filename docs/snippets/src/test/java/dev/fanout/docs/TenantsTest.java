@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -55,9 +56,9 @@ class TenantsTest {
             Projection mail = event -> Outcome.applied();
             Map<String, Integer> order = Map.of("pumps", 7);
             // snippet: tenants
-            Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                            "orders",
-                            s -> s.entities("order").partitions(16).partitioner(StreamSpec.Partitioner.TENANT))
+            UnaryOperator<StreamSpec> byTenant =
+                    s -> s.entities("order").partitions(16).partitioner(StreamSpec.Partitioner.TENANT);
+            Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream("orders", byTenant)
                     .child("mail", c -> c.of("orders").projection(mail))
                     .build();
 

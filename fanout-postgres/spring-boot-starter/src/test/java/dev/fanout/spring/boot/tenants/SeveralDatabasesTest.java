@@ -170,8 +170,8 @@ class SeveralDatabasesTest {
         List<Fanout<Connection>> engines = new ArrayList<>(); // close them at shutdown
         Map<String, SpringAppender> appenders = new HashMap<>();
         pools.forEach((tenant, pool) -> {
-            Fanout<Connection> engine = Fanout.builder(PostgresStore.of(pool)).stream(
-                            "orders", s -> s.entities("order"))
+            var store = PostgresStore.of(pool);
+            Fanout<Connection> engine = Fanout.builder(store).stream("orders", s -> s.entities("order"))
                     .child("search", c -> c.of("orders").projection(search))
                     .build();
             engines.add(engine);
