@@ -52,6 +52,24 @@ public interface Codec {
     /**
      * Writes an object as JSON.
      *
+     * <p>The Jackson codecs refuse these objects, also inside records, beans, arrays and the JDK's containers:
+     *
+     * <ul>
+     *   <li>It has fields, but no property.
+     *   <li>A field is package-private or has only an accessor such as {@code item()} or {@code hasStock()}, and the
+     *       class has fewer properties than fields. If it has as many, the next rule applies to that field.
+     *   <li>A field has a setter or a constructor parameter but no getter, a decoded copy lacks its value, and no
+     *       computed getter shows it. If Jackson cannot decode the class, the object is refused if the field is set and
+     *       the class has no computed getter.
+     * </ul>
+     *
+     * <p>They do not check private fields without a setter, parameter or accessor, such as caches; fields of an abstract
+     * type, such as a {@code Clock}; extra fields of a collection's subclass; or classes with a custom serializer,
+     * {@code @JsonValue} or {@code @JsonAnyGetter}. A class that ignores all its fields is written as an empty object.
+     *
+     * <p>An object whose JSON is complete is accepted even if its class reads it back incompletely, such as a {@code Dog}
+     * in a property of the concrete class {@code Animal}. Correct the class and rebuild.
+     *
      * @param value the object; may be null, which is the JSON value {@code null}
      * @return one JSON document
      * @throws CodecException if the object cannot be written. The Jackson codecs also refuse an object whose fields they

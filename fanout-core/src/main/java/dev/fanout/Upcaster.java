@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts events of one type and {@linkplain Event#revision() revision} to the next revision, or to another type, when
- * they are read. Stored events never change. Register upcasters with {@link FanoutBuilder#upcaster}. Immutable.
+ * they are read. The stored event is unchanged. Register upcasters with {@link FanoutBuilder#upcaster}. Immutable.
  *
  * <pre>{@code
  * Upcaster.ofMap("order.placed", 1, payload -> payload.put("currency", "EUR"))
