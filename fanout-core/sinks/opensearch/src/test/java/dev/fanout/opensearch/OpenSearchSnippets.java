@@ -32,8 +32,8 @@ final class OpenSearchSnippets {
                 .mapping("{\"properties\": {\"name\": {\"type\": \"text\"}}}")
                 .document(Event::payload)
                 .build();
-        Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                        "assets", s -> s.entities("asset"))
+        var store = PostgresStore.of(dataSource);
+        Fanout<Connection> fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
                 .child("asset-search", c -> c.of("assets").selfGated(sink).latestOnly())
                 .build();
         fanout.start();

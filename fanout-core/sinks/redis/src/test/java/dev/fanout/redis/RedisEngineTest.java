@@ -224,8 +224,8 @@ class RedisEngineTest {
         UnifiedJedis redis = client;
         // snippet: redis-sink
         RedisSink cache = RedisSink.builder(redis, "assets").build();
-        Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                        "assets", s -> s.entities("asset"))
+        var store = PostgresStore.of(dataSource);
+        Fanout<Connection> fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
                 .child("asset-cache", c -> c.of("assets").selfGated(cache))
                 .build();
         fanout.start();
