@@ -103,6 +103,13 @@ public final class FanoutBuilder<T> {
      * that runs the queue. An exception affects only that instance, whose delivery is suspended until a retry succeeds.
      * A process runs a queue only if it has every function that the queue's instances use.
      *
+     * <p>A failure blocks only its entity at first. After 16 consecutive failures, a second of failures, or 10,000 blocked
+     * entities in a partition, the whole instance waits until the function recovers.
+     *
+     * <p>If a call takes more than 250 ms, the partition continues without that instance, which catches up afterwards.
+     * {@link Settings#handlerTimeout()} still applies. Once about 256 calls of one function hang on a node, all instances
+     * that use it wait.
+     *
      * @param name the function's name
      * @param made creates the predicate from an instance's config; both must be thread-safe
      * @return this builder

@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  * the chain. Tombstones are upcast too, except those of an {@linkplain Event#erased() erasure}. A tombstone whose payload
  * is {@code null} keeps it if the conversion throws.
  *
+ * <p>A tombstone without a revision passes a child's filter if its stored or its upcast form does. A node gives up a child
+ * at a tombstone of a newer revision only if the header {@code fanout-revision-of} holds the tombstone's type, which an
+ * append from Java sets.
+ *
  * <p>A conversion must be thread-safe, fast, and depend only on the event. If it throws, fanout parks the entity or
  * marks the queue item as dead.
  */

@@ -42,8 +42,8 @@ class QueuesTest {
     void instances() throws Exception {
         try (HikariDataSource dataSource = database.pool(4)) {
             // snippet: queue
-            Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                            "work", s -> s.entities("task").partitions(4))
+            var store = PostgresStore.of(dataSource);
+            Fanout<Connection> fanout = Fanout.builder(store).stream("work", s -> s.entities("task"))
                     .child("reviews", c -> c.of("work").queue())
                     .build();
             fanout.start();
