@@ -58,6 +58,11 @@ final class Client {
         return provider instanceof ClusterConnectionProvider;
     }
 
+    @Nullable
+    ClusterConnectionProvider cluster() {
+        return provider instanceof ClusterConnectionProvider cluster ? cluster : null;
+    }
+
     /** Returns a value that is equal for the keys that a pipeline sends to the same master. */
     Object master(byte[] key) {
         return provider instanceof ClusterConnectionProvider cluster
@@ -118,6 +123,28 @@ final class Client {
             replies.add(i < responses.size() ? Reply.of(responses.get(i)) : new Reply<>(null, broken));
         }
         return replies;
+    }
+
+    /** Runs scripts in a pipeline, and returns their replies. Repeats a failed call alone, and throws if it fails again. */
+    List<@Nullable Object> run(List<Script.Call> calls) {
+        List<Reply<Object>> replies;
+        try {
+            replies = pipeline(calls, (pipeline, call) -> call.addTo(pipeline));
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new FanoutException("interrupted while waiting for Redis", interrupted);
+        }
+        List<@Nullable Object> results = new ArrayList<>();
+        for (int i = 0; i < calls.size(); i++) {
+            Script.Call call = calls.get(i);
+            results.add(replies.get(i).succeeded() ? replies.get(i).value() : runAlone(call));
+        }
+        return results;
+    }
+
+    @Nullable
+    Object runAlone(Script.Call call) {
+        return onMaster(() -> call.run(jedis));
     }
 
     /** Passes the keys of matching hashes on all nodes to the consumer, page by page. A key may occur repeatedly. */

@@ -18,6 +18,10 @@ final class KeyLayout {
         this.prefix = encode(name).replace("%3A", ":") + ":";
     }
 
+    String prefix() {
+        return prefix;
+    }
+
     String key(EntityRef entity) {
         return prefix + encode(entity.tenant()) + ":" + encode(entity.type()) + ":" + encode(entity.id());
     }
@@ -57,6 +61,11 @@ final class KeyLayout {
 
     /** Returns a SCAN pattern that matches all keys of this layout, and possibly others. */
     String pattern() {
+        return pattern(prefix);
+    }
+
+    /** Returns a SCAN pattern that matches the keys with a literal prefix. */
+    static String pattern(String prefix) {
         return prefix.replaceAll("[\\\\*?\\[\\]]", "\\\\$0") + "*";
     }
 

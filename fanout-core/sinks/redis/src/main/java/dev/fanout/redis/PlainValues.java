@@ -2,7 +2,7 @@
 package dev.fanout.redis;
 
 import static dev.fanout.redis.Script.bytes;
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static dev.fanout.redis.Script.text;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import redis.clients.jedis.UnifiedJedis;
 
 /**
  * Stores values as plain strings at the application's keys.
@@ -34,7 +33,7 @@ final class PlainValues {
     private static final String STRAY = "_key";
 
     /** The keys are the hash and the string. The first argument is the entity. */
-    private static final String COMMON = """
+    static final String COMMON = """
             local state, key = KEYS[1], KEYS[2]
             local owner = redis.call('HGET', state, 'entity')
             local held = redis.call('HGET', state, 'version')
@@ -48,6 +47,25 @@ final class PlainValues {
               if value then return redis.sha1hex(value) == digest end
               local expires = tonumber(redis.call('HGET', state, 'expires')) or 0
               return digest == '' or (expires > 0 and expires <= now())
+            end
+            local function store(version, value, ttl, stateTtl)
+              local expires = 0
+              if not value then
+                redis.call('UNLINK', key)
+              elseif ttl == '0' then
+                redis.call('SET', key, value)
+              else
+                -- A script's commands may use the time of its start, so allow for a second.
+                expires = now() + ttl - 1000
+                redis.call('SET', key, value, 'PX', ttl)
+              end
+              redis.call('HSET', state, 'entity', ARGV[1], 'version', version,
+                'digest', value and redis.sha1hex(value) or '', 'expires', string.format('%.0f', expires))
+              if stateTtl ~= '0' then
+                redis.call('PEXPIRE', state, stateTtl)
+              elseif held then
+                redis.call('PERSIST', state)
+              end
             end
             """;
 
@@ -67,23 +85,7 @@ final class PlainValues {
                 or (held == version and value and (digest == '' or intact(stored)))) then
               return 0
             end
-            local expires = 0
-            if not value then
-              redis.call('UNLINK', key)
-            elseif ARGV[4] == '0' then
-              redis.call('SET', key, value)
-            else
-              -- A script's commands may use the time of its start, so allow for a second.
-              expires = now() + ARGV[4] - 1000
-              redis.call('SET', key, value, 'PX', ARGV[4])
-            end
-            redis.call('HSET', state, 'entity', ARGV[1], 'version', version,
-              'digest', value and redis.sha1hex(value) or '', 'expires', string.format('%.0f', expires))
-            if ARGV[3] ~= '0' then
-              redis.call('PEXPIRE', state, ARGV[3])
-            elseif held then
-              redis.call('PERSIST', state)
-            end
+            store(version, value, ARGV[4], ARGV[3])
             return 1
             """;
 
@@ -103,7 +105,6 @@ final class PlainValues {
 
     private static final Script OWNER = new Script("return redis.call('HGET', KEYS[1], 'entity')");
 
-    private final UnifiedJedis jedis;
     private final Client client;
     private final KeyLayout layout;
     private final Function<? super EntityRef, String> function;
@@ -111,13 +112,11 @@ final class PlainValues {
     private final Script write;
 
     PlainValues(
-            UnifiedJedis jedis,
             Client client,
             KeyLayout layout,
             Function<? super EntityRef, String> function,
             Duration ttl,
             boolean alwaysWrites) {
-        this.jedis = jedis;
         this.client = client;
         this.layout = layout;
         this.function = function;
@@ -165,7 +164,7 @@ final class PlainValues {
     }
 
     Map<EntityRef, Long> held(List<EntityRef> entities) {
-        List<@Nullable Object> replies = run(entities.stream()
+        List<@Nullable Object> replies = client.run(entities.stream()
                 .map(entity -> call(HELD, key(entity), layout.key(entity)))
                 .toList());
         Map<EntityRef, Long> versions = new HashMap<>();
@@ -180,22 +179,30 @@ final class PlainValues {
 
     /** Translates scanned hashes to the layout's keys of their entities. */
     List<String> entityKeys(List<String> hashes) {
-        List<String> states = states(hashes);
-        List<@Nullable Object> owners =
-                run(states.stream().map(state -> OWNER.call(bytes(state))).toList());
         List<String> keys = new ArrayList<>();
-        for (int i = 0; i < states.size(); i++) {
-            EntityRef entity = layout.entity(Objects.requireNonNullElse(text(owners.get(i)), ""));
-            String key = stringKey(states.get(i));
-            if (entity != null) {
-                keys.add(layout.key(key.equals(function.apply(entity)) ? entity : EntityRef.of(STRAY, key)));
-            }
-        }
+        owners(hashes)
+                .forEach((key, entity) ->
+                        keys.add(layout.key(key.equals(function.apply(entity)) ? entity : EntityRef.of(STRAY, key))));
         return keys;
     }
 
+    /** Returns the string's key and its entity for each of the hashes that belongs to a string. */
+    Map<String, EntityRef> owners(List<String> hashes) {
+        List<String> states = states(hashes);
+        List<@Nullable Object> replies = client.run(
+                states.stream().map(state -> OWNER.call(bytes(state))).toList());
+        Map<String, EntityRef> owners = new HashMap<>();
+        for (int i = 0; i < states.size(); i++) {
+            EntityRef entity = layout.entity(Objects.requireNonNullElse(text(replies.get(i)), ""));
+            if (entity != null) {
+                owners.put(stringKey(states.get(i)), entity);
+            }
+        }
+        return owners;
+    }
+
     void remove(EntityRef entity) {
-        run(List.of(
+        client.run(List.of(
                 entity.type().equals(STRAY)
                         ? call(REMOVE, entity.id(), "")
                         : call(REMOVE, key(entity), layout.key(entity))));
@@ -203,33 +210,13 @@ final class PlainValues {
 
     /** Removes those of the scanned hashes that belong to strings, and their strings. */
     void removeAll(List<String> hashes) {
-        run(states(hashes).stream()
+        client.run(states(hashes).stream()
                 .map(state -> call(REMOVE, stringKey(state), ""))
                 .toList());
     }
 
     private Script.Call call(Script script, String key, String owner) {
         return script.call(bytes(stateKey(key)), bytes(key), bytes(owner));
-    }
-
-    private List<@Nullable Object> run(List<Script.Call> calls) {
-        List<Client.Reply<Object>> replies;
-        try {
-            replies = client.pipeline(calls, (pipeline, call) -> call.addTo(pipeline));
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new FanoutException("interrupted while waiting for Redis", interrupted);
-        }
-        List<@Nullable Object> results = new ArrayList<>();
-        for (int i = 0; i < calls.size(); i++) {
-            Script.Call call = calls.get(i);
-            results.add(replies.get(i).succeeded() ? replies.get(i).value() : client.onMaster(() -> call.run(jedis)));
-        }
-        return results;
-    }
-
-    private static @Nullable String text(@Nullable Object reply) {
-        return reply instanceof byte[] content ? new String(content, UTF_8) : null;
     }
 
     private List<String> states(List<String> hashes) {
@@ -241,7 +228,7 @@ final class PlainValues {
     }
 
     /** The part that selects the string's slot becomes the hash tag. A key that has its own tag follows in full. */
-    private String stateKey(String key) {
+    String stateKey(String key) {
         String tag = hashTag(key);
         return layout.versionPrefix() + (tag == null ? key + "}" : tag + "}" + key);
     }
@@ -253,7 +240,7 @@ final class PlainValues {
                 : state.substring(end + 1);
     }
 
-    private boolean isUsable(String key) {
+    boolean isUsable(String key) {
         try {
             EntityRef.of(STRAY, key); // a listing must be able to name the key
         } catch (IllegalArgumentException invalid) {

@@ -3,6 +3,8 @@ package dev.fanout.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.fanout.Audit;
+import dev.fanout.AuditedStore;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
@@ -32,14 +34,15 @@ import redis.clients.jedis.exceptions.JedisDataException;
  * <p>An event is acknowledged when the master has executed its write, or when {@linkplain Builder#waitForReplicas
  * replicas} have it too. Whether the write survives a crash depends on the server's persistence settings. If a server is
  * emptied or returns to an earlier state, the {@link #storeId()} changes and the child needs a rebuild. The sink is its
- * own {@link Inventory}, so {@link dev.fanout.Children#verify} can find single lost keys.
+ * own {@link Inventory}, so {@link dev.fanout.Children#verify} can find single lost keys. It is also an {@link AuditedStore},
+ * so {@link dev.fanout.ChildSpec#audit()} compares and repairs its values.
  *
  * <p>An oversized value, or a key that is not a hash, parks its entity. Every other error from the server or the client
  * is an outage and parks nothing.
  *
  * <p>The sink is thread-safe. It does not close the client.
  */
-public final class RedisSink implements Projection, Inventory {
+public final class RedisSink implements Projection, Inventory, AuditedStore {
 
     private static final String VERSION = "version";
     private static final String VALUE = "value";
@@ -53,6 +56,8 @@ public final class RedisSink implements Projection, Inventory {
     private final StoreMarkers markers;
     private final PlainValues strings;
     private final boolean isPlain;
+    private final Function<Event, @Nullable String> value;
+    private final AuditedEntries audited;
 
     private RedisSink(Builder builder) {
         this.jedis = builder.jedis;
@@ -61,7 +66,6 @@ public final class RedisSink implements Projection, Inventory {
         this.markers = new StoreMarkers(jedis, client, layout);
         this.isPlain = builder.key != null;
         this.strings = new PlainValues(
-                jedis,
                 client,
                 layout,
                 builder.key == null ? layout::key : builder.key,
@@ -80,6 +84,18 @@ public final class RedisSink implements Projection, Inventory {
         this.lister = isPlain
                 ? new KeyLister(client, layout, LIST_WINDOW, strings::entityKeys)
                 : new KeyLister(client, layout, LIST_WINDOW);
+        this.value = builder.value;
+        this.audited = isPlain
+                ? new AuditedStrings(
+                        jedis,
+                        client,
+                        layout,
+                        strings,
+                        builder.ownedKeys,
+                        builder.ttl,
+                        builder.tombstoneTtl,
+                        builder.maxValueBytes)
+                : new AuditedHashes(jedis, client, layout, builder.tombstoneTtl, builder.maxValueBytes);
     }
 
     /**
@@ -113,6 +129,7 @@ public final class RedisSink implements Projection, Inventory {
      * @param entity the entity
      * @return the key of the entity's hash, or the {@linkplain Builder#key custom key} of its string
      */
+    @Override
     public String key(EntityRef entity) {
         Objects.requireNonNull(entity, "entity");
         return isPlain ? strings.key(entity) : layout.key(entity);
@@ -215,6 +232,38 @@ public final class RedisSink implements Projection, Inventory {
         }
     }
 
+    @Override
+    public List<Entry> read(List<Key> keys) {
+        return audited.read(keys);
+    }
+
+    @Override
+    public Audit.Page<Key> keys(@Nullable String position, int limit) {
+        return audited.keys(position, limit);
+    }
+
+    @Override
+    public @Nullable String content(Event event) {
+        String text = value.apply(event);
+        // The encoding replaces half of a surrogate pair, as it does in a write.
+        return text == null ? null : new String(text.getBytes(UTF_8), UTF_8);
+    }
+
+    @Override
+    public boolean isExpired(Entry entry) {
+        return AuditedStrings.isExpired(entry);
+    }
+
+    @Override
+    public boolean canRepair() {
+        return true;
+    }
+
+    @Override
+    public boolean repair(Repair repair) {
+        return audited.repair(repair);
+    }
+
     private @Nullable String readVersion(EntityRef entity) {
         try {
             return jedis.hget(key(entity), VERSION);
@@ -248,6 +297,7 @@ public final class RedisSink implements Projection, Inventory {
         private int maxValueBytes = 16 << 20;
         private @Nullable ReplicaWait replicaWait;
         private @Nullable Function<? super EntityRef, String> key;
+        private AuditedStrings.@Nullable OwnedKeys ownedKeys;
         private Duration ttl = Duration.ZERO;
 
         private Builder(UnifiedJedis jedis, String name) {
@@ -287,6 +337,22 @@ public final class RedisSink implements Projection, Inventory {
          */
         public Builder key(Function<? super EntityRef, String> function) {
             this.key = Objects.requireNonNull(function, "function");
+            return this;
+        }
+
+        /**
+         * Declares which strings belong to this sink, also if another program has written them. An {@link Audit} then reports
+         * those that should not exist, and its repair deletes them. By default it lists only the keys that the sink has
+         * written. This needs {@link #key}.
+         *
+         * @param prefix the literal start of the keys, such as {@code product:}
+         * @param entity the inverse of the key function: returns the entity of a whole key that has the prefix. The audit
+         *     ignores the key if this returns null or throws {@link IllegalArgumentException}
+         * @return this builder
+         */
+        public Builder ownsKeys(String prefix, Function<String, @Nullable EntityRef> entity) {
+            this.ownedKeys = new AuditedStrings.OwnedKeys(
+                    Objects.requireNonNull(prefix, "prefix"), Objects.requireNonNull(entity, "entity"));
             return this;
         }
 
@@ -370,12 +436,16 @@ public final class RedisSink implements Projection, Inventory {
          * Builds the sink.
          *
          * @return the sink
-         * @throws IllegalStateException if {@link #ttl} is set without {@link #key}
+         * @throws IllegalStateException if {@link #ttl} or {@link #ownsKeys} is set without {@link #key}
          */
         public RedisSink build() {
             if (!ttl.isZero() && key == null) {
                 throw new IllegalStateException(
                         "ttl(..) needs key(..), because the default hash would lose its version with its value: add a key function such as entity -> \"asset:\" + entity.id()");
+            }
+            if (ownedKeys != null && key == null) {
+                throw new IllegalStateException(
+                        "ownsKeys(..) needs key(..), because the sink already owns its default keys: add a key function, or remove ownsKeys(..)");
             }
             return new RedisSink(this);
         }

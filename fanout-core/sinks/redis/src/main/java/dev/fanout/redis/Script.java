@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.AbstractPipeline;
 import redis.clients.jedis.Response;
 import redis.clients.jedis.UnifiedJedis;
@@ -40,6 +41,11 @@ final class Script {
 
     static byte[] bytes(String text) {
         return text.getBytes(UTF_8);
+    }
+
+    /** Returns the text of a reply, or null if it is not a string. */
+    static @Nullable String text(@Nullable Object reply) {
+        return reply instanceof byte[] content ? new String(content, UTF_8) : null;
     }
 
     /** A call of the script. */

@@ -2,13 +2,20 @@
 package dev.fanout.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import dev.fanout.Audit;
+import dev.fanout.AuditedStore;
+import dev.fanout.AuditedStore.Entry;
+import dev.fanout.AuditedStore.Repair;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.testkit.Events;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Test events and checks. */
@@ -48,10 +55,35 @@ final class Assets {
         applyAll(sink, List.of(Events.tombstone(asset(0), 2)));
         applyAll(sink, events(50, 3));
         assertStored(sink, 50, 3);
+        assertThat(sink.read(keys(sink))).hasSize(50).allMatch(entry -> "3".equals(entry.content()));
+        AuditedStore.Key key = new AuditedStore.Key(sink.key(asset(1)), asset(1));
+        assertThat(sink.repair(new Repair(key, entry(sink, asset(1)), "repaired", event(asset(1), 3), 3)))
+                .isTrue();
+        assertThat(sink.get(asset(1))).contains("repaired");
         sink.remove(asset(0));
         assertThat(sink.held(sink.list(null, 100))).hasSize(49);
         sink.reset();
         assertThat(sink.list(null, 100)).isEmpty();
+    }
+
+    /** Lists a store in small pages. */
+    static List<AuditedStore.Key> keys(AuditedStore store) {
+        Set<AuditedStore.Key> keys = new LinkedHashSet<>();
+        String position = null;
+        do {
+            String from = position;
+            Audit.Page<AuditedStore.Key> page = assertDoesNotThrow(() -> store.keys(from, 10));
+            keys.addAll(page.items());
+            position = page.next();
+        } while (position != null);
+        return List.copyOf(keys);
+    }
+
+    static Entry entry(RedisSink sink, EntityRef entity) {
+        String id = sink.key(entity);
+        return sink.read(List.of(new AuditedStore.Key(id, entity))).stream()
+                .findFirst()
+                .orElse(new Entry(id, null));
     }
 
     static void assertOutage(List<Outcome> outcomes, String text) {
