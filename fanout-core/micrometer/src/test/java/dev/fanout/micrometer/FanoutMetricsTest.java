@@ -68,8 +68,8 @@ class FanoutMetricsTest {
         DataSource dataSource = database.pool(4);
         // snippet: metrics
         FanoutMetrics metrics = new FanoutMetrics();
-        Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                        "orders", s -> s.entities("order"))
+        var store = PostgresStore.of(dataSource);
+        Fanout<Connection> fanout = Fanout.builder(store).stream("orders", s -> s.entities("order"))
                 .child("view", c -> c.of("orders").projection(event -> Outcome.applied()))
                 .addListener(metrics.listener())
                 .build();
