@@ -13,6 +13,7 @@ open module dev.fanout.core {
     exports dev.fanout;
     exports dev.fanout.internal.admin;
     exports dev.fanout.internal.append;
+    exports dev.fanout.internal.audit;
     exports dev.fanout.internal.await;
     exports dev.fanout.internal.cluster;
     exports dev.fanout.internal.consumer;

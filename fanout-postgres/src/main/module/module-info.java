@@ -19,6 +19,7 @@ open module dev.fanout.postgres {
 
     exports dev.fanout.postgres;
     exports dev.fanout.postgres.internal.append;
+    exports dev.fanout.postgres.internal.audit;
     exports dev.fanout.postgres.internal.cluster;
     exports dev.fanout.postgres.internal.cursor;
     exports dev.fanout.postgres.internal.doctor;

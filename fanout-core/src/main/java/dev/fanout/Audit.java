@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class Audit {
 
     /** The highest cap of a repair. */
-    public static final int MAX_REPAIRS = 1_000_000;
+    public static final int MAX_REPAIRS = 100_000;
 
     private static final Duration LONGEST = Duration.ofDays(365);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
+import dev.fanout.internal.audit.AuditDefinition;
 import dev.fanout.ChildSpec;
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
@@ -71,6 +72,7 @@ public final class DefaultChildren<T> implements Children<T> {
                         Stream.of(child))
                 .toList());
         engine.engineConfig().childFilter(child);
+AuditDefinition.check(child, engine.engineConfig(), engine.childRegistry().all(), engine.store());
         boolean attached = attachments()
                 .attach(DeclarationMapper.declared(child, engine.store().platform()));
         if (!attached) {

@@ -17,7 +17,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Lists the resources that this node can lease under one layout: each lane, retention, and the partitions and the
+ * Lists the resources that this node can lease under one layout: each lane, retention, each audit, and the partitions and the
  * rebuild of each attached child. Omits the partitions of paused children, and children that only other processes can
  * run. Immutable.
  *
@@ -27,18 +27,21 @@ public final class LeasableResources<T> {
 
     private final Layout layout;
     private final List<ChildSpec<T>> specs;
+    private final Set<String> shadowAudits;
     private final int incarnation;
     private final Map<String, Job> all = new LinkedHashMap<>();
     private final Map<String, Resource<T>> resources = new LinkedHashMap<>();
     private final Set<String> replaced = new TreeSet<>();
     private int cursors;
 
-    public LeasableResources(Layout layout, List<ChildSpec<T>> specs, int incarnation) {
+    public LeasableResources(Layout layout, List<ChildSpec<T>> specs, Set<String> shadowAudits, int incarnation) {
+this.shadowAudits = shadowAudits;
         this.layout = layout;
         this.specs = specs;
         this.incarnation = incarnation;
         layout.streams().forEach(stream -> add(lane(stream.lane()), Set.of(), Set.of()));
         add(new Resource.RetentionResource<>(), Set.of(), Set.of());
+        shadowAudits.forEach(audit -> addAudit(new Resource.AuditResource<>(audit, null)));
         for (ChildSpec<T> spec : specs) {
             List<Attachment> attached = layout.attachments().stream()
                     .filter(attachment -> attachment.declared().equals(spec.name()))
@@ -48,6 +51,9 @@ public final class LeasableResources<T> {
                 continue;
             }
             attached.forEach(attachment -> addPartitions(spec, attachment));
+            if (spec.auditSettings() != null && layout.renamedFrom(spec.name()).isEmpty()) {
+                addAudit(new Resource.AuditResource<>(spec.name(), spec));
+            }
             layout.rebuilds().stream()
                     .filter(rebuild -> rebuild.child().equals(spec.name()))
                     .forEach(rebuild -> add(
@@ -55,6 +61,10 @@ public final class LeasableResources<T> {
                             NodeCapabilities.requiredToCoordinate(rebuild, layout),
                             NodeCapabilities.preferredToCoordinate(rebuild)));
         }
+    }
+
+    private void addAudit(Resource.AuditResource<T> resource) {
+        add(resource, Set.of(NodeCapabilities.auditCapability(resource.audit())), Set.of());
     }
 
     private Resource<T> lane(int lane) {
@@ -108,7 +118,7 @@ public final class LeasableResources<T> {
     public LeasableResources<T> of(Layout now, List<ChildSpec<T>> known, int currentIncarnation) {
         return layout.equals(now) && specs.equals(known) && incarnation == currentIncarnation
                 ? this
-                : new LeasableResources<>(now, known, currentIncarnation);
+                : new LeasableResources<>(now, known, shadowAudits, currentIncarnation);
     }
 
     public Layout layout() {

@@ -39,6 +39,7 @@ public final class NodeCapabilities {
 
     private final ChildRegistry<?> childRegistry;
     private final Set<String> functions;
+    private final Set<String> shadowAudits;
     private final Queues queues;
     private final Set<String> withUnknownEvents = ConcurrentHashMap.newKeySet();
     private volatile Set<String> withUnknownFilters = Set.of();
@@ -52,7 +53,8 @@ public final class NodeCapabilities {
      *
      * @param functions the names of the registered instance filters
      */
-    public NodeCapabilities(ChildRegistry<?> childRegistry, Set<String> functions, Queues queues) {
+    public NodeCapabilities(ChildRegistry<?> childRegistry, Set<String> functions, Set<String> shadowAudits, Queues queues) {
+this.shadowAudits = shadowAudits;
         this.childRegistry = childRegistry;
         this.functions = functions;
         this.queues = queues;
@@ -70,6 +72,10 @@ public final class NodeCapabilities {
                         names.contains(child.name()) && (child.filter() != null || child.filterFunction() != null))
                 .forEach(child -> names.add(childFilterPrefix(child.name())
                         + DeclaredFilter.of(child).fingerprint() + ")"));
+        childRegistry.all().stream()
+                .filter(child -> child.auditSettings() != null && names.contains(child.name()))
+                .forEach(child -> names.add(auditCapability(child.name())));
+        shadowAudits.forEach(audit -> names.add(auditCapability(audit)));
         names.addAll(declaredInstances);
         names.addAll(proposedDelays);
         childRegistry.all().stream()
@@ -79,6 +85,11 @@ public final class NodeCapabilities {
                 .filter(queue -> !replaced.contains(queue))
                 .forEach(queue -> functions.forEach(function -> names.add(filterCapability(queue, function))));
         return Set.copyOf(names);
+    }
+
+    /** Ends with a parenthesis, so that earlier releases do not show it as a child. */
+    static String auditCapability(String audit) {
+        return "#audit(" + audit + ")";
     }
 
     private static String childFilterPrefix(String child) {

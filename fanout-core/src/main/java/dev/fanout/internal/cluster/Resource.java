@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
+import org.jspecify.annotations.Nullable;
 import dev.fanout.ChildSpec;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Rebuilding;
@@ -78,6 +79,15 @@ public sealed interface Resource<T> {
         /** Returns whether a lease name is that of a partition of a child, or of one of its generations. */
         static boolean isOf(String child, String name) {
             return name.startsWith(PREFIX + child + "/") || name.startsWith(PREFIX + child + "@");
+        }
+    }
+
+    /** An audit: of a child under one declaration, or in shadow mode if the child is null. */
+    record AuditResource<T>(String audit, @Nullable ChildSpec<T> child) implements Resource<T> {
+
+        @Override
+        public String name() {
+            return "audit/" + audit;
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import dev.fanout.internal.audit.AuditDefinition;
 import dev.fanout.Audit;
 import dev.fanout.AuditSource;
 import dev.fanout.ChildSpec;
@@ -177,8 +178,9 @@ public final class EngineBuilder<T> {
                 name,
                 warnings,
                 new FanoutInterceptorChain(interceptors, warnings),
-                deliveryContext);
+deliveryContext, shadowAudits, auditSources);
         children.values().forEach(engineConfig::childFilter);
+        AuditDefinition.checkAll(engineConfig, store);
         return new Engine<>(store, engineConfig);
     }
 

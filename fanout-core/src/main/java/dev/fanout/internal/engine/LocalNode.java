@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import dev.fanout.ChildSpec;
+import java.util.Objects;
+import dev.fanout.internal.audit.AuditWorker;
+import dev.fanout.internal.audit.AuditDefinition;
 import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.Settings;
@@ -90,7 +94,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.nodeCapabilities = nodeCapabilities;
         this.filterRollout = filterRollout;
         this.delayRollout = delayRollout;
-        this.leasableResources = new LeasableResources<>(layout, childRegistry.all(), 0);
+        this.leasableResources = new LeasableResources<>(layout, childRegistry.all(), engineConfig.shadowAudits().keySet(), 0);
         this.membership =
                 new Membership(store.leases(), settings, platform, engineConfig.nodeName(), nodeCapabilities::names);
         this.reconciler = new Reconciler(
@@ -326,7 +330,19 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         if (resource instanceof Resource.RebuildResource<T> rebuildResource) {
             return context.runner(rebuilds.coordinator(lease, rebuildResource, reconciler, layout()));
         }
+        if (resource instanceof Resource.AuditResource<T> audit) {
+            return context.runner(auditWorker(lease, audit));
+        }
         return housekeeping.beginRetention(lease);
+    }
+
+    private AuditWorker<T> auditWorker(Lease lease, Resource.AuditResource<T> resource) {
+        EngineConfig<T> config = context.config();
+        ChildSpec<T> child = resource.child();
+        AuditDefinition audit = child != null
+                ? AuditDefinition.of(child, config, childRegistry.all())
+                : AuditDefinition.shadow(resource.audit(), Objects.requireNonNull(config.shadowAudits().get(resource.audit())));
+        return new AuditWorker<>(audit, lease, reconciler, context.store(), config, childRegistry, this::layout);
     }
 
     @Override

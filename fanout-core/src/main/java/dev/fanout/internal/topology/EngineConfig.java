@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.topology;
 
+import dev.fanout.AuditSource;
+import dev.fanout.Audit;
 import dev.fanout.ChildSpec;
 import dev.fanout.Codec;
 import dev.fanout.DeliveryContext;
@@ -46,13 +48,17 @@ public record EngineConfig<T>(
         String nodeName,
         WarningThrottle warnings,
         FanoutInterceptorChain fanoutInterceptorChain,
-        @Nullable DeliveryContext deliveryContext) {
+        @Nullable DeliveryContext deliveryContext,
+Map<String, Audit> shadowAudits,
+Map<String, AuditSource> auditSources) {
 
     /** Copies the collections. */
     public EngineConfig {
         streams = List.copyOf(streams);
         children = List.copyOf(children);
         filters = Map.copyOf(filters);
+shadowAudits = Map.copyOf(shadowAudits);
+auditSources = Map.copyOf(auditSources);
         instanceFilters = Map.copyOf(instanceFilters);
     }
 

@@ -86,6 +86,10 @@ grant select, insert, update, delete on ${schema}.document_definition, ${schema}
    ${schema}.document_id, ${schema}.document_failure, ${schema}.document_job, ${schema}.document_page, ${schema}.document_missed
    to ${roles}_runner;
 
+-- Audits. A reader sees the keys of wrong entries and the names of their differing fields.
+grant select on ${schema}.audit_status, ${schema}.audit_findings to ${roles}_reader;
+grant select, insert, update, delete on ${schema}.audit_run, ${schema}.audit_finding to ${roles}_runner;
+
 -- A runner terminates the backend of a dead runner that blocks it. This is allowed within one login role. If runners log in as
 -- different roles, also run:
 -- grant pg_signal_backend to ${roles}_runner.

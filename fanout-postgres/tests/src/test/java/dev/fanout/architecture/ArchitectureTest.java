@@ -200,6 +200,7 @@ class ArchitectureTest {
             "queue",
             "consumer",
             "rebuild",
+            "audit",
             "engine",
             "admin");
 
@@ -215,6 +216,7 @@ class ArchitectureTest {
             "queue",
             "rebuild",
             "erasure",
+            "audit",
             "cluster",
             "notify",
             "doctor");

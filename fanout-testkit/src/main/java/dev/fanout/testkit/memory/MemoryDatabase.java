@@ -49,6 +49,7 @@ public final class MemoryDatabase {
     final ParkedTable parked = new ParkedTable(undoLog);
     final ProgressTable progress = new ProgressTable(undoLog);
     final ProblemTable problems = new ProblemTable(undoLog);
+    final AuditTable audits = new AuditTable(undoLog);
     final QueueTable queues = new QueueTable(undoLog);
     final ClaimTable claims = new ClaimTable(undoLog, queues);
     final RebuildTable rebuilds = new RebuildTable(undoLog);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Status;
@@ -27,14 +28,21 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** Implements {@link Distances}, the lag and progress queries, in memory. */
-final class MemoryDistances implements Distances {
+final class MemoryDistances implements Distances, AuditRecords.Provider {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
+    private final AuditRecords audits;
 
-    MemoryDistances(MemoryDatabase database, NodeConnection nodeConnection) {
+    MemoryDistances(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
+        this.audits = new MemoryAuditRecords(database, nodeConnection, storeConfig);
         this.database = database;
         this.nodeConnection = nodeConnection;
+    }
+
+    @Override
+    public AuditRecords audits() {
+        return audits;
     }
 
     @Override
@@ -64,6 +72,7 @@ final class MemoryDistances implements Distances {
     private List<Status.Problem> problems(Instant now) {
         List<Status.Problem> problems = new ArrayList<>(database.problems.current(now));
         problems.addAll(database.rebuilds.problems(database.layout.layout().attachments()));
+        problems.addAll(database.audits.problems(now));
         return problems;
     }
 

@@ -77,7 +77,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.queues = new MemoryQueues(database, nodeConnection, storeConfig);
         this.claims = new MemoryClaims(database, nodeConnection, storeConfig);
         this.retention = new MemoryRetention(database, nodeConnection);
-        this.distances = new MemoryDistances(database, nodeConnection);
+        this.distances = new MemoryDistances(database, nodeConnection, storeConfig);
         this.history = new MemoryHistory(database, nodeConnection, storeConfig);
         this.attachments = new MemoryAttachments(database, nodeConnection, history);
         this.repartitioning = new MemoryRepartitioning(database, nodeConnection);

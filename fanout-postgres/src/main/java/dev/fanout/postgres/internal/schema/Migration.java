@@ -52,6 +52,7 @@ record Migration(String version, String script, int checksum) {
         "V21__table_sizes.sql",
         "V22__history_policies.sql",
         "V23__documents.sql",
+        "V24__audits.sql",
     };
 
     static List<Migration> all() {

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.audit;
+
+import dev.fanout.internal.runtime.CallWatchdog;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.AuditRecords;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The collaborators of one audit's worker.
+ *
+ * @param layout supplies the layout as of the node's last survey
+ * @param holdsLease whether the worker may still write
+ * @param origin the monotonic time from which {@link #now} counts
+ */
+record AuditContext(
+        AuditDefinition audit,
+        Store<?> store,
+        AuditRecords records,
+        EngineConfig<?> config,
+        Supplier<Layout> layout,
+        BooleanSupplier holdsLease,
+        long origin) {
+
+    /** Returns the nanoseconds since the worker was created, which are never negative. */
+    long now() {
+        return store.platform().nanoTime() - origin;
+    }
+
+    /** Runs application code, and interrupts it after the handler timeout. */
+    <R> R call(String what, Callable<R> code) throws Exception {
+        try (CallWatchdog watchdog = CallWatchdog.unreported(store.platform(), config.settings().handlerTimeout())) {
+            watchdog.begin();
+            R result;
+            try {
+                result = code.call();
+            } catch (Throwable failure) {
+                if (watchdog.end()) {
+                    throw watchdog.timeoutException(failure);
+                }
+                throw failure;
+            }
+            // An interrupted call may have returned a partial result.
+            if (watchdog.end()) {
+                throw watchdog.timeoutException(null);
+            }
+            return Objects.requireNonNull(result, () -> what + " returned null");
+        }
+    }
+}

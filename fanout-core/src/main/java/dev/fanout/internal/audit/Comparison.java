@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.audit;
+
+import dev.fanout.Audit;
+import dev.fanout.AuditSource.Row;
+import dev.fanout.AuditSource;
+import dev.fanout.AuditedStore.Entry;
+import dev.fanout.AuditedStore.Key;
+import dev.fanout.AuditedStore;
+import dev.fanout.Audits.Kind;
+import dev.fanout.EntityRef;
+import dev.fanout.FanoutException;
+import dev.fanout.spi.internal.AuditRecords.EntityState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Reads both sides of an audit in batches, and compares them. A difference in one reading proves nothing yet. */
+final class Comparison {
+
+    /** The most keys or entities in one call of a store or a source. */
+    static final int BATCH = 1_000;
+
+    private static final int FIRST_BATCH = 50;
+    private static final long BATCH_CHARS = 4 << 20;
+
+    /**
+     * The result of one page of a pass.
+     *
+     * @param rows the rows that were read, for the budget
+     * @param checked the entries that count as examined
+     * @param doubtful the entries that are not known to be right
+     * @param next the position of the next page; null after the last
+     */
+    record Page(int rows, int checked, List<Observation> doubtful, @Nullable String next) {}
+
+    private final AuditContext context;
+    private final AuditedStore store;
+    private final @Nullable Target target;
+    private final Expectations expectations;
+    private int batchSize = FIRST_BATCH;
+
+    Comparison(AuditContext context, AuditedStore store, @Nullable Target target) {
+        this.context = context;
+        this.store = store;
+        this.target = target;
+        this.expectations = new Expectations(context, store, target);
+    }
+
+    AuditedStore store() {
+        return store;
+    }
+
+    /** Returns how many entries fit into a few megabytes, judging by the last batch. */
+    int batchSize() {
+        return batchSize;
+    }
+
+    /** Looks up a page of the expected entries in the store. */
+    Page expectedPage(@Nullable String position, int limit) throws Exception {
+        AuditSource source = context.audit().source();
+        if (source == null) {
+            List<EntityState> page = context.records()
+                    .entities(Objects.requireNonNull(target).scope(), position == null ? 0 : Long.parseLong(position), limit);
+            Map<EntityRef, EntityState> states = new LinkedHashMap<>();
+            page.forEach(state -> states.put(state.entity(), state));
+            String next = page.size() < limit ? null : Long.toString(page.get(page.size() - 1).no());
+            return compare(page.size(), expectations.of(List.copyOf(states.keySet()), states, Map.of()), next);
+        }
+        Audit.Page<Row> page = context.call("AuditSource.rows", () -> source.rows(position, limit));
+        requireProgress("AuditSource.rows", position, page);
+        Map<EntityRef, Row> rows = new LinkedHashMap<>();
+        page.items().forEach(row -> rows.put(row.entity(), row));
+        List<EntityRef> entities = List.copyOf(rows.keySet());
+        Map<EntityRef, EntityState> states = context.audit().followsEvents() ? expectations.states(entities, true) : Map.of();
+        return compare(rows.size(), expectations.of(entities, states, rows), page.next());
+    }
+
+    private Page compare(int rows, Map<EntityRef, Expected> expectedByEntity, @Nullable String next) throws Exception {
+        // The keys phase finds the entries of other entities. Their keys may be those of entities that do have an entry.
+        expectedByEntity.values().removeIf(one -> one.known() ? one.content() == null && !isLiveAndApplied(one.state()) : isExcluded(one.state()));
+        List<Key> keys = keysOf(List.copyOf(expectedByEntity.keySet()));
+        Map<String, Entry> entries = entries(keys);
+        List<Key> doubtful = new ArrayList<>();
+        long chars = 0;
+        for (Key key : keys) {
+            Observation first = judge(key, entries, Objects.requireNonNull(expectedByEntity.get(key.entity())));
+            chars += size(first);
+            if (!first.isRight()) {
+                doubtful.add(key);
+            }
+        }
+        resize(keys.size(), chars);
+        return new Page(rows, keys.size(), observe(doubtful).stream().filter(one -> !one.isRight()).toList(), next);
+    }
+
+    /** Looks up a page of the store's keys in the source, to find excess entries. */
+    Page keysPage(@Nullable String position, int limit) throws Exception {
+        Audit.Page<Key> page = context.call("AuditedStore.keys", () -> store.keys(position, limit));
+        requireProgress("AuditedStore.keys", position, page);
+        List<Key> unexpected = new ArrayList<>();
+        for (List<Key> keys : batches(page.items(), BATCH)) {
+            List<EntityRef> entities = owners(keys);
+            boolean followsEvents = context.audit().followsEvents();
+            Map<EntityRef, EntityState> states = followsEvents ? expectations.states(entities, false) : Map.of();
+            Map<EntityRef, Row> rows = expectations.rows(entities);
+            for (Key key : keys) {
+                boolean isInFirstPhase = isOwn(key)
+                        && (context.audit().source() == null || rows.containsKey(key.entity()))
+                        && (!followsEvents || isLiveAndApplied(states.get(key.entity())));
+                if (!isInFirstPhase) {
+                    unexpected.add(key);
+                }
+            }
+        }
+        List<Observation> excess = observe(unexpected).stream().filter(one -> one.kind() == Kind.EXCESS).toList();
+        return new Page(page.items().size(), excess.size(), excess, page.next());
+    }
+
+    /** Returns whether an entity that has lost old events belongs to another stream, or is rejected by the filters now. */
+    private boolean isExcluded(@Nullable EntityState state) {
+        return context.audit().source() == null
+                && state != null
+                && state.gate() == 0
+                && (state.pruned() ? !Objects.requireNonNull(target).entityTypes().contains(state.entity().type()) : state.expired());
+    }
+
+    private static boolean isLiveAndApplied(@Nullable EntityState state) {
+        return state != null && !state.deleted() && state.gate() >= state.version();
+    }
+
+    private static void requireProgress(String method, @Nullable String position, Audit.Page<?> page) {
+        if (position != null && position.equals(page.next())) {
+            throw new FanoutException(method + " returned the position that it was given, so the pass would never end:"
+                    + " return the position after the page, or null after the last page");
+        }
+    }
+
+    /**
+     * Compares entries as they are now. MUST read the store first: a repair is conditional on what was found, and so fails if a
+     * delivery came after the expected content was read.
+     */
+    List<Observation> observe(List<Key> keys) throws Exception {
+        List<Observation> observations = new ArrayList<>();
+        for (List<Key> batch : batches(keys.stream().distinct().toList(), batchSize)) {
+            Map<String, Entry> entries = entries(batch);
+            Map<EntityRef, Expected> expected = expectations.read(owners(batch));
+            long chars = 0;
+            for (Key key : batch) {
+                Observation one =
+                        judge(key, entries, isOwn(key) ? Objects.requireNonNull(expected.get(key.entity())) : Expected.NOTHING);
+                chars += size(one);
+                observations.add(one);
+            }
+            resize(batch.size(), chars);
+        }
+        return observations;
+    }
+
+    List<Key> keysOf(List<EntityRef> entities) throws Exception {
+        return context.call("AuditedStore.key", () -> entities.stream().map(entity -> new Key(store.key(entity), entity)).toList());
+    }
+
+    /** Returns whether the source has no row at all, which a wrong query or a wrong database explains best. */
+    boolean isSourceEmpty() throws Exception {
+        AuditSource source = context.audit().source();
+        if (source == null) {
+            return context.records().entities(Objects.requireNonNull(target).scope(), 0, 1).isEmpty();
+        }
+        Audit.Page<Row> page = context.call("AuditSource.rows", () -> source.rows(null, FIRST_BATCH));
+        while (page.items().isEmpty() && page.next() != null) {
+            String position = page.next();
+            page = context.call("AuditSource.rows", () -> source.rows(position, FIRST_BATCH));
+            requireProgress("AuditSource.rows", position, page);
+        }
+        return page.items().isEmpty();
+    }
+
+    /** Returns whether a key is the one that its entity's entry should have. */
+    private boolean isOwn(Key key) {
+        EntityRef entity = key.entity();
+        return entity != null && key.id().equals(store.key(entity));
+    }
+
+    private List<EntityRef> owners(List<Key> keys) {
+        return keys.stream().filter(this::isOwn).map(key -> Objects.requireNonNull(key.entity())).distinct().toList();
+    }
+
+    private Map<String, Entry> entries(List<Key> keys) throws Exception {
+        Map<String, Key> distinct = new LinkedHashMap<>();
+        keys.forEach(key -> distinct.putIfAbsent(key.id(), key));
+        Map<String, Entry> entries = new HashMap<>();
+        for (List<Key> batch : batches(List.copyOf(distinct.values()), BATCH)) {
+            context.call("AuditedStore.read", () -> store.read(batch)).forEach(entry -> entries.put(entry.key(), entry));
+        }
+        return entries;
+    }
+
+    private Observation judge(Key key, Map<String, Entry> entries, Expected expected) {
+        Entry stored = entries.get(key.id());
+        Entry found = stored == null ? new Entry(key.id(), null) : stored;
+        String wanted = expected.content();
+        String actual = found.content();
+        if (!expected.known() || (wanted == null && actual == null)) {
+            return new Observation(key, found, expected, null, List.of());
+        }
+        if (wanted == null) {
+            return new Observation(key, found, expected, Kind.EXCESS, List.of());
+        }
+        if (actual == null) {
+            return new Observation(key, found, expected, store.isExpired(found) ? null : Kind.MISSING, List.of());
+        }
+        List<String> fields = ContentDiff.fields(wanted, actual);
+        return new Observation(key, found, expected, fields.isEmpty() ? null : Kind.DIFFERENT, fields);
+    }
+
+    private static long size(Observation one) {
+        return Math.max(
+                Objects.requireNonNullElse(one.expected().content(), "").length(),
+                Objects.requireNonNullElse(one.found().content(), "").length());
+    }
+
+    private void resize(int entries, long chars) {
+        if (entries > 0) {
+            batchSize = (int) Math.max(1, Math.min(Math.min(BATCH, 4L * batchSize), BATCH_CHARS * entries / Math.max(1, chars)));
+        }
+    }
+
+    static <E> List<List<E>> batches(List<E> all, int size) {
+        List<List<E>> batches = new ArrayList<>();
+        for (int from = 0; from < all.size(); from += size) {
+            batches.add(all.subList(from, Math.min(all.size(), from + size)));
+        }
+        return batches;
+    }
+}

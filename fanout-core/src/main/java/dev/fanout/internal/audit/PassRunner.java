@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.audit;
+
+import dev.fanout.AuditedStore.Key;
+import dev.fanout.spi.internal.AuditRecords.Counts;
+import dev.fanout.spi.internal.AuditRecords.Phase;
+import dev.fanout.spi.internal.AuditRecords.Progress;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the phases of a pass, one page at a time. It reads ahead of the checkpoint while suspects wait. */
+final class PassRunner {
+
+    private static final long PAGE_TIME = Duration.ofMillis(250).toNanos();
+
+    private final AuditContext context;
+    private final Comparison comparison;
+    private final Ledger ledger;
+    private final Suspects suspects;
+    private final Repairer repairer;
+    private final Deque<Segment> segments = new ArrayDeque<>();
+
+    private Phase phase;
+    private @Nullable String position;
+
+    /** Continues at the ledger's checkpoint. A repair starts again, because the cap or the source may have changed. */
+    PassRunner(AuditContext context, Comparison comparison, Ledger ledger, Suspects suspects, Repairer repairer) {
+        this.context = context;
+        this.comparison = comparison;
+        this.ledger = ledger;
+        this.suspects = suspects;
+        this.repairer = repairer;
+        Progress progress = ledger.progress();
+        this.phase = progress.phase() == Phase.REPAIR ? Phase.RECHECK : progress.phase();
+        this.position = progress.phase() == Phase.REPAIR ? null : progress.position();
+    }
+
+    /** Moves the checkpoint behind the pages whose suspects are judged. */
+    void advanceCheckpoint() {
+        while (!segments.isEmpty() && segments.getFirst().openSuspects == 0) {
+            Segment done = segments.removeFirst();
+            if (done.nextPhase == Phase.DONE) {
+                ledger.completePass();
+                ledger.sync();
+            } else if (done.nextPhase == Phase.REPAIR) {
+                ledger.advance(Phase.REPAIR, done.nextPosition, 0, 0, Counts.NONE);
+            } else {
+                ledger.advance(done.nextPhase, done.nextPosition, done.checked, done.skipped, done.unlisted);
+            }
+        }
+    }
+
+    /** Returns whether the next page can be read. The findings are complete only after all earlier suspects are judged. */
+    boolean isReady() {
+        return phase != Phase.DONE && suspects.size() < Suspects.CAPACITY && (phase != Phase.RECHECK || segments.isEmpty());
+    }
+
+    /** Processes one page, and returns the number of rows to charge to the budget. */
+    int step() throws Exception {
+        int limit = Math.min(comparison.batchSize(), context.audit().rowsIn(PAGE_TIME));
+        return switch (phase) {
+            case EXPECTED -> record(comparison.expectedPage(position, limit), Phase.KEYS);
+            case KEYS -> record(comparison.keysPage(position, context.audit().rowsIn(PAGE_TIME)), Phase.RECHECK);
+            case RECHECK -> recheck(limit);
+            case REPAIR -> record(findingsPage(limit), Phase.DONE);
+            case DONE -> 0;
+        };
+    }
+
+    private int recheck(int limit) throws Exception {
+        Comparison.Page page = findingsPage(limit);
+        page.doubtful().stream().filter(Observation::isRight).forEach(one -> ledger.clear(one.key()));
+        boolean repairs = false;
+        if (page.next() == null) {
+            ledger.sync();
+            repairs = ledger.cap() > 0 && ledger.findings() > 0 && repairer.isAllowed();
+        }
+        return record(new Comparison.Page(page.rows(), 0, List.of(), page.next()), repairs ? Phase.REPAIR : Phase.DONE);
+    }
+
+    private Comparison.Page findingsPage(int limit) throws Exception {
+        List<Key> keys = context.records().findingKeys(context.audit().name(), position, limit);
+        String next = keys.size() < limit ? null : keys.get(keys.size() - 1).id();
+        return new Comparison.Page(keys.size(), 0, comparison.observe(keys), next);
+    }
+
+    private int record(Comparison.Page page, Phase following) {
+        // Pages without suspects extend the last segment, so that a long wait needs no memory.
+        Segment segment = page.doubtful().isEmpty() ? segments.peekLast() : null;
+        if (segment == null) {
+            segment = new Segment();
+            segments.addLast(segment);
+        }
+        int rechecks = suspects.add(page.doubtful(), segment, phase == Phase.REPAIR);
+        position = page.next();
+        phase = position == null ? following : phase;
+        segment.checked += page.checked();
+        segment.nextPhase = phase;
+        segment.nextPosition = position;
+        return Math.max(1, page.rows() + page.doubtful().size() + rechecks);
+    }
+}

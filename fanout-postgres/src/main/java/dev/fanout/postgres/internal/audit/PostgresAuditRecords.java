@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.audit;
+
+import dev.fanout.AuditedStore.Key;
+import dev.fanout.Audits.Finding;
+import dev.fanout.Audits.Summary;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Causes;
+import dev.fanout.spi.FencedException;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.internal.AuditRecords;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads summaries and findings through the public views, so the reader role can call those methods. */
+public final class PostgresAuditRecords implements AuditRecords {
+
+    private final StoreContext storeContext;
+
+    public PostgresAuditRecords(StoreContext storeContext) {
+        this.storeContext = storeContext;
+    }
+
+    @FunctionalInterface
+    private interface Arguments {
+        Parameters addTo(Parameters parameters) throws SQLException;
+    }
+
+    @Override
+    public List<EntityState> entities(Scope scope, long after, int limit) {
+        return query("audit/page-entities", to -> bind(to, scope, true).add(after).add(limit), this::states);
+    }
+
+    @Override
+    public List<EntityState> entities(Scope scope, List<EntityRef> entities, boolean withEvents) {
+        return query("audit/read-entities", to -> bind(bind(to, scope, withEvents), entities), this::states);
+    }
+
+    private static Parameters bind(Parameters to, Scope scope, boolean withEvents) throws SQLException {
+        int[] path = Stream.concat(scope.upstream().stream(), Stream.of(scope.attachment())).mapToInt(no -> no).toArray();
+        return to.add(scope.stream()).add(scope.attachment()).add(path).add(withEvents);
+    }
+
+    private static Parameters bind(Parameters to, List<EntityRef> entities) throws SQLException {
+        return to.add(texts(entities, EntityRef::tenant)).add(texts(entities, EntityRef::type)).add(texts(entities, EntityRef::id));
+    }
+
+    private static <E> String[] texts(Collection<E> items, Function<E, @Nullable String> text) {
+        return items.stream().map(text).toArray(String[]::new);
+    }
+
+    private List<EntityState> states(ResultSet rows) throws SQLException {
+        EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
+        List<EntityState> states = new ArrayList<>();
+        while (rows.next()) {
+            Event newest = events.recordIfComplete().map(LogRecord::event).orElse(null);
+            states.add(new EntityState(
+                    rows.getLong("no"),
+                    newest != null ? newest.entity() : Objects.requireNonNull(AuditRows.entity(rows)),
+                    rows.getLong("newest_version"),
+                    rows.getBoolean("entity_deleted"),
+                    rows.getLong("gate"),
+                    rows.getBoolean("parked"),
+                    rows.getBoolean("routed"), rows.getBoolean("pruned"), rows.getBoolean("expired"),
+                    newest));
+        }
+        return states;
+    }
+
+    @Override
+    public List<Event> events(Map<EntityRef, Long> versions) {
+        List<EntityRef> entities = List.copyOf(versions.keySet());
+        long[] wanted = entities.stream().mapToLong(entity -> versions.getOrDefault(entity, 0L)).toArray();
+        return query("audit/read-applied-events", to -> bind(to, entities).add(wanted), rows -> {
+            EventRowMapper mapper = new EventRowMapper(rows, storeContext.codec());
+            List<Event> events = new ArrayList<>();
+            while (rows.next()) {
+                events.add(mapper.record().event());
+            }
+            return events;
+        });
+    }
+
+    @Override
+    public Optional<Control> control(String audit) {
+        return list("audit/read-audit", to -> to.add(audit), AuditRows::control).stream().findFirst();
+    }
+
+    @Override
+    public void create(String audit, boolean shadow, Duration maxAge) {
+        storeContext.connectionRunner().transaction("storing an audit", connection -> {
+            try (PreparedStatement statement = prepare(connection, "jdbc/begin-engine", "audit/create-audit")) {
+                Parameters.of(statement).add(storeContext.idleTimeout()).add(audit).add(shadow).add(maxAge.toMillis());
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public void save(Lease lease, String audit, Checkpoint checkpoint, Collection<Confirmed> found, Collection<String> cleared) {
+        storeContext.connectionRunner().transaction("storing the progress of an audit", connection -> {
+            try (PreparedStatement statement = prepare(
+                    connection, "jdbc/begin-engine", "audit/save-audit", "audit/clear-findings", "audit/store-findings", "log/assert-lease")) {
+                AuditRows.bind(Parameters.of(statement).add(storeContext.idleTimeout()), checkpoint)
+                        .add(audit)
+                        .add(audit)
+                        .add(texts(cleared, AuditRows::encode))
+                        .add(texts(found, one -> AuditRows.encode(one.key().id())))
+                        .addCauses(texts(found, one -> Causes.storable(one.key().id())))
+                        .add(texts(found, one -> one.kind().name().toLowerCase(Locale.ROOT)))
+                        .add(texts(found, one -> part(one, EntityRef::tenant)))
+                        .add(texts(found, one -> part(one, EntityRef::type)))
+                        .add(texts(found, one -> part(one, EntityRef::id)))
+                        .addCauses(texts(found, PostgresAuditRecords::fields))
+                        .add(found.stream().mapToLong(Confirmed::version).toArray())
+                        .add(audit)
+                        .add(lease.resource())
+                        .add(lease.node())
+                        .add(lease.token());
+                return statement.execute();
+            } catch (SQLException e) {
+                if (SqlFailures.fenced(e)) {
+                    throw new FencedException(lease);
+                }
+                throw e;
+            }
+        });
+    }
+
+    private static @Nullable String part(Confirmed finding, Function<EntityRef, String> part) {
+        EntityRef entity = finding.key().entity();
+        return entity == null ? null : part.apply(entity);
+    }
+
+    private static String fields(Confirmed finding) {
+        return finding.fields().stream().map(path -> path.replace('\n', ' ')).collect(Collectors.joining("\n"));
+    }
+
+    @Override
+    public Set<String> storedAmong(String audit, List<String> keys) {
+        return Set.copyOf(list(
+                "audit/find-findings",
+                to -> to.add(audit).add(texts(keys, AuditRows::encode)),
+                row -> AuditRows.decode(row.getString("exact_key"))));
+    }
+
+    @Override
+    public List<Key> findingKeys(String audit, @Nullable String after, int limit) {
+        return list(
+                "audit/page-findings",
+                to -> to.add(audit).add(after == null ? null : AuditRows.encode(after)).add(limit),
+                row -> new Key(AuditRows.decode(row.getString("exact_key")), AuditRows.entity(row)));
+    }
+
+    @Override
+    public List<Summary> summaries() {
+        return list("audit/read-audit-status", to -> to, AuditRows::summary);
+    }
+
+    @Override
+    public List<Finding> findings(String audit, int limit) {
+        return list("audit/read-findings", to -> to.add(audit).add(limit), AuditRows::finding);
+    }
+
+    @Override
+    public long request(String audit, int cap) {
+        return change("requesting a pass of an audit", "audit/request-pass", to -> to.add(cap).add(audit)).orElse(0L);
+    }
+
+    @Override
+    public boolean remove(String audit) {
+        return change("removing an audit", "audit/remove-audit", to -> to.add(audit)).isPresent();
+    }
+
+    /** Runs a durable transaction whose statement returns at most one number. */
+    private Optional<Long> change(String what, String name, Arguments arguments) {
+        return storeContext.connectionRunner().transaction(what, connection -> {
+            try (PreparedStatement statement = prepare(connection, "jdbc/begin-engine", "jdbc/commit-durably", name)) {
+                arguments.addTo(Parameters.of(statement).add(storeContext.idleTimeout()));
+                return MultiResults.of(statement).skip(3).all(row -> row.getLong(1)).stream().findFirst();
+            }
+        });
+    }
+
+    private <R> List<R> list(String name, Arguments arguments, MultiResults.Reader<R> reader) {
+        return query(name, arguments, rows -> {
+            List<R> all = new ArrayList<>();
+            while (rows.next()) {
+                all.add(reader.of(rows));
+            }
+            return all;
+        });
+    }
+
+    private <R> R query(String name, Arguments arguments, MultiResults.Reader<R> reader) {
+        return storeContext.connectionRunner().autocommit("reading the data of an audit", connection -> {
+            try (PreparedStatement statement = prepare(connection, "jdbc/plan-by-index", name)) {
+                arguments.addTo(Parameters.of(statement));
+                return reader.of(MultiResults.of(statement).skip(1).rows());
+            }
+        });
+    }
+
+    private PreparedStatement prepare(Connection connection, String... names) throws SQLException {
+        return connection.prepareStatement(storeContext.statements().chain(names));
+    }
+}
