@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import dev.fanout.internal.audit.AuditDefinition;
 import dev.fanout.ChildSpec;
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
@@ -9,6 +8,7 @@ import dev.fanout.Inventory;
 import dev.fanout.ParkedEntity;
 import dev.fanout.UnknownChildException;
 import dev.fanout.Verified;
+import dev.fanout.internal.audit.AuditDefinition;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.engine.EngineBuilder;
 import dev.fanout.internal.runtime.ArgumentChecks;
@@ -72,7 +72,8 @@ public final class DefaultChildren<T> implements Children<T> {
                         Stream.of(child))
                 .toList());
         engine.engineConfig().childFilter(child);
-AuditDefinition.check(child, engine.engineConfig(), engine.childRegistry().all(), engine.store());
+        AuditDefinition.check(
+                child, engine.engineConfig(), engine.childRegistry().all(), engine.store());
         boolean attached = attachments()
                 .attach(DeclarationMapper.declared(child, engine.store().platform()));
         if (!attached) {

@@ -34,7 +34,8 @@ record AuditContext(
 
     /** Runs application code, and interrupts it after the handler timeout. */
     <R> R call(String what, Callable<R> code) throws Exception {
-        try (CallWatchdog watchdog = CallWatchdog.unreported(store.platform(), config.settings().handlerTimeout())) {
+        try (CallWatchdog watchdog =
+                CallWatchdog.unreported(store.platform(), config.settings().handlerTimeout())) {
             watchdog.begin();
             R result;
             try {

@@ -21,7 +21,11 @@ import org.jspecify.annotations.Nullable;
  * @param source the source; null if the newest events are expected
  */
 public record AuditDefinition(
-        String name, Audit settings, @Nullable ChildSpec<?> child, AuditedStore store, @Nullable AuditSource source) {
+        String name,
+        Audit settings,
+        @Nullable ChildSpec<?> child,
+        AuditedStore store,
+        @Nullable AuditSource source) {
 
     /**
      * Checks all audits of an engine.
@@ -41,7 +45,8 @@ public record AuditDefinition(
      *
      * @throws StartRefusedException if it cannot run, or a shadow audit has the child's name
      */
-    public static void check(ChildSpec<?> child, EngineConfig<?> config, List<? extends ChildSpec<?>> children, Store<?> store) {
+    public static void check(
+            ChildSpec<?> child, EngineConfig<?> config, List<? extends ChildSpec<?>> children, Store<?> store) {
         if (config.shadowAudits().containsKey(child.name())) {
             throw new StartRefusedException("a child and a shadow audit are both named '" + child.name()
                     + "': rename the audit, or declare it on the child with audit(..)");
@@ -68,7 +73,8 @@ public record AuditDefinition(
     }
 
     /** Resolves the audit of a child that has one. */
-    public static AuditDefinition of(ChildSpec<?> child, EngineConfig<?> config, List<? extends ChildSpec<?>> children) {
+    public static AuditDefinition of(
+            ChildSpec<?> child, EngineConfig<?> config, List<? extends ChildSpec<?>> children) {
         Audit settings = Objects.requireNonNull(child.auditSettings());
         Object projection = child.transactional() != null ? child.transactional() : child.projection();
         if (projection == null) {
@@ -79,13 +85,17 @@ public record AuditDefinition(
             store = own;
         }
         if (store == null) {
-            throw refusal(child.name(), "its store cannot be read: implement AuditedStore in the projection, or pass one with"
-                    + " audit(Audit.defaults().store(..))");
+            throw refusal(
+                    child.name(),
+                    "its store cannot be read: implement AuditedStore in the projection, or pass one with"
+                            + " audit(Audit.defaults().store(..))");
         }
         AuditSource source = settings.source() != null ? settings.source() : streamSource(child, config, children);
         if (source == null && !child.isLatestOnly()) {
-            throw refusal(child.name(), "its expected values are unknown: declare latestOnly() if each event has the whole"
-                    + " state, or pass a source with audit(Audit.defaults().source(..))");
+            throw refusal(
+                    child.name(),
+                    "its expected values are unknown: declare latestOnly() if each event has the whole"
+                            + " state, or pass a source with audit(Audit.defaults().source(..))");
         }
         return new AuditDefinition(child.name(), settings, child, store, source).checkRepair();
     }
@@ -104,8 +114,10 @@ public record AuditDefinition(
 
     private AuditDefinition checkRepair() {
         if (settings.repairCap() > 0 && !canRepair()) {
-            throw refusal(name, "it has repairUpTo(..), but its store cannot repair: implement repair(..) and canRepair() in "
-                    + store.getClass().getName() + ", or remove repairUpTo(..)");
+            throw refusal(
+                    name,
+                    "it has repairUpTo(..), but its store cannot repair: implement repair(..) and canRepair() in "
+                            + store.getClass().getName() + ", or remove repairUpTo(..)");
         }
         return this;
     }
@@ -134,7 +146,9 @@ public record AuditDefinition(
     }
 
     private long graceBetween(int factor, Duration least, Duration most) {
-        return Math.max(least.toNanos(), Math.min(most.toNanos(), factor * settings.grace().toNanos()));
+        return Math.max(
+                least.toNanos(),
+                Math.min(most.toNanos(), factor * settings.grace().toNanos()));
     }
 
     /** Returns the time that the budget allows for a number of rows, in nanoseconds. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
-import dev.fanout.AuditedStore.Key;
 import dev.fanout.AuditedStore;
 import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.spi.Causes;
@@ -109,7 +108,11 @@ final class AuditRun {
     /** Returns why a task keeps failing, or null. */
     @Nullable
     String error() {
-        return Stream.of(paging, judging, recent, findings).map(Task::error).filter(Objects::nonNull).findFirst().orElse(null);
+        return Stream.of(paging, judging, recent, findings)
+                .map(Task::error)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
     }
 
     private long checkRecent() throws Exception {
@@ -121,7 +124,9 @@ final class AuditRun {
 
     private long recheckFindings() throws Exception {
         int limit = Math.min(comparison.batchSize(), audit.rowsIn(audit.tick() / 10));
-        List<Key> keys = ledger.storedFindings() == 0 ? List.of() : context.records().findingKeys(audit.name(), lastFinding, limit);
+        List<AuditedStore.Key> keys = ledger.storedFindings() == 0
+                ? List.of()
+                : context.records().findingKeys(audit.name(), lastFinding, limit);
         comparison.observe(keys).stream().filter(Observation::isRight).forEach(one -> ledger.clear(one.key()));
         lastFinding = keys.size() < limit ? null : keys.get(keys.size() - 1).id();
         debt += keys.size();

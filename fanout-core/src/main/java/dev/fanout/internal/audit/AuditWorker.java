@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
-import dev.fanout.StoreUnavailableException;
 import dev.fanout.AuditedStore;
+import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
@@ -11,8 +11,8 @@ import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.FencedException;
-import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.AuditRecords;
@@ -117,7 +117,9 @@ public final class AuditWorker<T> implements Worker {
         }
         Ledger state = ledger;
         Layout layout = context.layout().get();
-        Attachment child = audit.child() == null ? null : Target.auditable(layout, audit.name()).orElse(null);
+        Attachment child = audit.child() == null
+                ? null
+                : Target.auditable(layout, audit.name()).orElse(null);
         boolean waiting = audit.child() != null && child == null;
         long next = Long.MAX_VALUE;
         if (waiting) {
@@ -157,7 +159,9 @@ public final class AuditWorker<T> implements Worker {
                 run.restartPass();
             }
             if (child != null) {
-                child.formerNames().stream().filter(former -> !config.shadowAudits().containsKey(former)).forEach(context.records()::remove);
+                child.formerNames().stream()
+                        .filter(former -> !config.shadowAudits().containsKey(former))
+                        .forEach(context.records()::remove);
             }
         }
         if (run == null) {
@@ -165,7 +169,8 @@ public final class AuditWorker<T> implements Worker {
                 target = child == null ? null : Target.of(child, layout, config, registry);
                 AuditedStore store = child == null
                         ? audit.store()
-                        : context.call("AuditedStore.generation", () -> audit.store().generation(child.generation()));
+                        : context.call(
+                                "AuditedStore.generation", () -> audit.store().generation(child.generation()));
                 run = new AuditRun(context, state, store, target);
                 return 0L;
             });
@@ -175,6 +180,10 @@ public final class AuditWorker<T> implements Worker {
     private boolean isCurrent(Attachment child, Layout layout) {
         return target != null
                 && Target.epoch(target.child()).equals(Target.epoch(child))
-                && target.scope().upstream().equals(UpstreamChain.upstream(layout, child).stream().map(Attachment::no).toList());
+                && target.scope()
+                        .upstream()
+                        .equals(UpstreamChain.upstream(layout, child).stream()
+                                .map(Attachment::no)
+                                .toList());
     }
 }

@@ -2,8 +2,8 @@
 package dev.fanout.internal.audit;
 
 import dev.fanout.spi.Distances;
-import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -43,7 +43,10 @@ final class CatchUpTracker {
             return false;
         }
         Layout layout = context.layout().get();
-        if (heads != null && layout.attachment(target.path().get(stage).child()).map(Attachment::paused).orElse(true)) {
+        if (heads != null
+                && layout.attachment(target.path().get(stage).child())
+                        .map(Attachment::paused)
+                        .orElse(true)) {
             return true;
         }
         long patience = context.audit().patience();
@@ -80,12 +83,15 @@ final class CatchUpTracker {
         if (heads != null) {
             return true;
         }
-        int lane = context.layout().get().stream(target.path().get(stage).stream()).orElseThrow().lane();
+        int lane = context.layout().get().stream(target.path().get(stage).stream())
+                .orElseThrow()
+                .lane();
         boolean published = reading.lanes().stream()
                 .filter(one -> one.lane() == lane)
                 .allMatch(one -> one.waiting() == 0 || one.age().toNanos() < readAt - stageStart);
         if (published) {
-            heads = places(reading).stream().collect(Collectors.toMap(Distances.Place::partition, Distances.Place::head));
+            heads = places(reading).stream()
+                    .collect(Collectors.toMap(Distances.Place::partition, Distances.Place::head));
         }
         return published;
     }
@@ -94,11 +100,14 @@ final class CatchUpTracker {
         Map<Integer, Long> goal = Objects.requireNonNull(heads);
         List<Distances.Place> places = places(reading);
         return !places.isEmpty()
-                && places.stream().allMatch(place -> place.cursor().position() >= goal.getOrDefault(place.partition(), 0L));
+                && places.stream()
+                        .allMatch(place -> place.cursor().position() >= goal.getOrDefault(place.partition(), 0L));
     }
 
     private List<Distances.Place> places(Distances.Reading reading) {
         String child = target.path().get(stage).child();
-        return reading.places().stream().filter(place -> place.child().equals(child)).toList();
+        return reading.places().stream()
+                .filter(place -> place.child().equals(child))
+                .toList();
     }
 }

@@ -2,11 +2,10 @@
 package dev.fanout.internal.audit;
 
 import dev.fanout.Audit;
-import dev.fanout.AuditSource.Row;
 import dev.fanout.AuditSource;
-import dev.fanout.AuditedStore.Entry;
-import dev.fanout.AuditedStore.Key;
+import dev.fanout.AuditSource.Row;
 import dev.fanout.AuditedStore;
+import dev.fanout.AuditedStore.Entry;
 import dev.fanout.Audits.Kind;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
@@ -36,7 +35,11 @@ final class Comparison {
      * @param doubtful the entries that are not known to be right
      * @param next the position of the next page; null after the last
      */
-    record Page(int rows, int checked, List<Observation> doubtful, @Nullable String next) {}
+    record Page(
+            int rows,
+            int checked,
+            List<Observation> doubtful,
+            @Nullable String next) {}
 
     private final AuditContext context;
     private final AuditedStore store;
@@ -65,10 +68,15 @@ final class Comparison {
         AuditSource source = context.audit().source();
         if (source == null) {
             List<EntityState> page = context.records()
-                    .entities(Objects.requireNonNull(target).scope(), position == null ? 0 : Long.parseLong(position), limit);
+                    .entities(
+                            Objects.requireNonNull(target).scope(),
+                            position == null ? 0 : Long.parseLong(position),
+                            limit);
             Map<EntityRef, EntityState> states = new LinkedHashMap<>();
             page.forEach(state -> states.put(state.entity(), state));
-            String next = page.size() < limit ? null : Long.toString(page.get(page.size() - 1).no());
+            String next = page.size() < limit
+                    ? null
+                    : Long.toString(page.get(page.size() - 1).no());
             return compare(page.size(), expectations.of(List.copyOf(states.keySet()), states, Map.of()), next);
         }
         Audit.Page<Row> page = context.call("AuditSource.rows", () -> source.rows(position, limit));
@@ -76,18 +84,24 @@ final class Comparison {
         Map<EntityRef, Row> rows = new LinkedHashMap<>();
         page.items().forEach(row -> rows.put(row.entity(), row));
         List<EntityRef> entities = List.copyOf(rows.keySet());
-        Map<EntityRef, EntityState> states = context.audit().followsEvents() ? expectations.states(entities, true) : Map.of();
+        Map<EntityRef, EntityState> states =
+                context.audit().followsEvents() ? expectations.states(entities, true) : Map.of();
         return compare(rows.size(), expectations.of(entities, states, rows), page.next());
     }
 
     private Page compare(int rows, Map<EntityRef, Expected> expectedByEntity, @Nullable String next) throws Exception {
-        // The keys phase finds the entries of other entities. Their keys may be those of entities that do have an entry.
-        expectedByEntity.values().removeIf(one -> one.known() ? one.content() == null && !isLiveAndApplied(one.state()) : isExcluded(one.state()));
-        List<Key> keys = keysOf(List.copyOf(expectedByEntity.keySet()));
+        // The keys phase finds the entries of other entities. Their keys may be those of entities that do have an
+        // entry.
+        expectedByEntity
+                .values()
+                .removeIf(one -> one.known()
+                        ? one.content() == null && !isLiveAndApplied(one.state())
+                        : isExcluded(one.state()));
+        List<AuditedStore.Key> keys = keysOf(List.copyOf(expectedByEntity.keySet()));
         Map<String, Entry> entries = entries(keys);
-        List<Key> doubtful = new ArrayList<>();
+        List<AuditedStore.Key> doubtful = new ArrayList<>();
         long chars = 0;
-        for (Key key : keys) {
+        for (AuditedStore.Key key : keys) {
             Observation first = judge(key, entries, Objects.requireNonNull(expectedByEntity.get(key.entity())));
             chars += size(first);
             if (!first.isRight()) {
@@ -95,20 +109,24 @@ final class Comparison {
             }
         }
         resize(keys.size(), chars);
-        return new Page(rows, keys.size(), observe(doubtful).stream().filter(one -> !one.isRight()).toList(), next);
+        return new Page(
+                rows,
+                keys.size(),
+                observe(doubtful).stream().filter(one -> !one.isRight()).toList(),
+                next);
     }
 
     /** Looks up a page of the store's keys in the source, to find excess entries. */
     Page keysPage(@Nullable String position, int limit) throws Exception {
-        Audit.Page<Key> page = context.call("AuditedStore.keys", () -> store.keys(position, limit));
+        Audit.Page<AuditedStore.Key> page = context.call("AuditedStore.keys", () -> store.keys(position, limit));
         requireProgress("AuditedStore.keys", position, page);
-        List<Key> unexpected = new ArrayList<>();
-        for (List<Key> keys : batches(page.items(), BATCH)) {
+        List<AuditedStore.Key> unexpected = new ArrayList<>();
+        for (List<AuditedStore.Key> keys : batches(page.items(), BATCH)) {
             List<EntityRef> entities = owners(keys);
             boolean followsEvents = context.audit().followsEvents();
             Map<EntityRef, EntityState> states = followsEvents ? expectations.states(entities, false) : Map.of();
             Map<EntityRef, Row> rows = expectations.rows(entities);
-            for (Key key : keys) {
+            for (AuditedStore.Key key : keys) {
                 boolean isInFirstPhase = isOwn(key)
                         && (context.audit().source() == null || rows.containsKey(key.entity()))
                         && (!followsEvents || isLiveAndApplied(states.get(key.entity())));
@@ -117,7 +135,9 @@ final class Comparison {
                 }
             }
         }
-        List<Observation> excess = observe(unexpected).stream().filter(one -> one.kind() == Kind.EXCESS).toList();
+        List<Observation> excess = observe(unexpected).stream()
+                .filter(one -> one.kind() == Kind.EXCESS)
+                .toList();
         return new Page(page.items().size(), excess.size(), excess, page.next());
     }
 
@@ -126,7 +146,11 @@ final class Comparison {
         return context.audit().source() == null
                 && state != null
                 && state.gate() == 0
-                && (state.pruned() ? !Objects.requireNonNull(target).entityTypes().contains(state.entity().type()) : state.expired());
+                && (state.pruned()
+                        ? !Objects.requireNonNull(target)
+                                .entityTypes()
+                                .contains(state.entity().type())
+                        : state.expired());
     }
 
     private static boolean isLiveAndApplied(@Nullable EntityState state) {
@@ -144,15 +168,17 @@ final class Comparison {
      * Compares entries as they are now. MUST read the store first: a repair is conditional on what was found, and so fails if a
      * delivery came after the expected content was read.
      */
-    List<Observation> observe(List<Key> keys) throws Exception {
+    List<Observation> observe(List<AuditedStore.Key> keys) throws Exception {
         List<Observation> observations = new ArrayList<>();
-        for (List<Key> batch : batches(keys.stream().distinct().toList(), batchSize)) {
+        for (List<AuditedStore.Key> batch : batches(keys.stream().distinct().toList(), batchSize)) {
             Map<String, Entry> entries = entries(batch);
             Map<EntityRef, Expected> expected = expectations.read(owners(batch));
             long chars = 0;
-            for (Key key : batch) {
-                Observation one =
-                        judge(key, entries, isOwn(key) ? Objects.requireNonNull(expected.get(key.entity())) : Expected.NOTHING);
+            for (AuditedStore.Key key : batch) {
+                Observation one = judge(
+                        key,
+                        entries,
+                        isOwn(key) ? Objects.requireNonNull(expected.get(key.entity())) : Expected.NOTHING);
                 chars += size(one);
                 observations.add(one);
             }
@@ -161,15 +187,21 @@ final class Comparison {
         return observations;
     }
 
-    List<Key> keysOf(List<EntityRef> entities) throws Exception {
-        return context.call("AuditedStore.key", () -> entities.stream().map(entity -> new Key(store.key(entity), entity)).toList());
+    List<AuditedStore.Key> keysOf(List<EntityRef> entities) throws Exception {
+        return context.call(
+                "AuditedStore.key",
+                () -> entities.stream()
+                        .map(entity -> new AuditedStore.Key(store.key(entity), entity))
+                        .toList());
     }
 
     /** Returns whether the source has no row at all, which a wrong query or a wrong database explains best. */
     boolean isSourceEmpty() throws Exception {
         AuditSource source = context.audit().source();
         if (source == null) {
-            return context.records().entities(Objects.requireNonNull(target).scope(), 0, 1).isEmpty();
+            return context.records()
+                    .entities(Objects.requireNonNull(target).scope(), 0, 1)
+                    .isEmpty();
         }
         Audit.Page<Row> page = context.call("AuditSource.rows", () -> source.rows(null, FIRST_BATCH));
         while (page.items().isEmpty() && page.next() != null) {
@@ -181,26 +213,31 @@ final class Comparison {
     }
 
     /** Returns whether a key is the one that its entity's entry should have. */
-    private boolean isOwn(Key key) {
+    private boolean isOwn(AuditedStore.Key key) {
         EntityRef entity = key.entity();
         return entity != null && key.id().equals(store.key(entity));
     }
 
-    private List<EntityRef> owners(List<Key> keys) {
-        return keys.stream().filter(this::isOwn).map(key -> Objects.requireNonNull(key.entity())).distinct().toList();
+    private List<EntityRef> owners(List<AuditedStore.Key> keys) {
+        return keys.stream()
+                .filter(this::isOwn)
+                .map(key -> Objects.requireNonNull(key.entity()))
+                .distinct()
+                .toList();
     }
 
-    private Map<String, Entry> entries(List<Key> keys) throws Exception {
-        Map<String, Key> distinct = new LinkedHashMap<>();
+    private Map<String, Entry> entries(List<AuditedStore.Key> keys) throws Exception {
+        Map<String, AuditedStore.Key> distinct = new LinkedHashMap<>();
         keys.forEach(key -> distinct.putIfAbsent(key.id(), key));
         Map<String, Entry> entries = new HashMap<>();
-        for (List<Key> batch : batches(List.copyOf(distinct.values()), BATCH)) {
-            context.call("AuditedStore.read", () -> store.read(batch)).forEach(entry -> entries.put(entry.key(), entry));
+        for (List<AuditedStore.Key> batch : batches(List.copyOf(distinct.values()), BATCH)) {
+            context.call("AuditedStore.read", () -> store.read(batch))
+                    .forEach(entry -> entries.put(entry.key(), entry));
         }
         return entries;
     }
 
-    private Observation judge(Key key, Map<String, Entry> entries, Expected expected) {
+    private Observation judge(AuditedStore.Key key, Map<String, Entry> entries, Expected expected) {
         Entry stored = entries.get(key.id());
         Entry found = stored == null ? new Entry(key.id(), null) : stored;
         String wanted = expected.content();
@@ -226,7 +263,8 @@ final class Comparison {
 
     private void resize(int entries, long chars) {
         if (entries > 0) {
-            batchSize = (int) Math.max(1, Math.min(Math.min(BATCH, 4L * batchSize), BATCH_CHARS * entries / Math.max(1, chars)));
+            batchSize = (int)
+                    Math.max(1, Math.min(Math.min(BATCH, 4L * batchSize), BATCH_CHARS * entries / Math.max(1, chars)));
         }
     }
 

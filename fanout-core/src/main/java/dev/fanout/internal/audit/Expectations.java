@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
-import dev.fanout.AuditSource.Row;
 import dev.fanout.AuditSource;
+import dev.fanout.AuditSource.Row;
 import dev.fanout.AuditedStore;
 import dev.fanout.DeliveryContext;
 import dev.fanout.EntityRef;
@@ -52,7 +52,9 @@ final class Expectations {
     Map<EntityRef, EntityState> states(List<EntityRef> entities, boolean withEvents) {
         Map<EntityRef, EntityState> states = new HashMap<>();
         if (target != null && !entities.isEmpty()) {
-            context.records().entities(target.scope(), entities, withEvents).forEach(state -> states.put(state.entity(), state));
+            context.records()
+                    .entities(target.scope(), entities, withEvents)
+                    .forEach(state -> states.put(state.entity(), state));
         }
         return states;
     }
@@ -118,7 +120,8 @@ final class Expectations {
                     ? ofEvents(state, applied)
                     : new Expected(true, null, upcast(applied), gate, true, state);
         }
-        if (current != null && ContentDiff.fields(value, current.payload().json()).isEmpty()) {
+        if (current != null
+                && ContentDiff.fields(value, current.payload().json()).isEmpty()) {
             return ofEvents(state, applied);
         }
         Event published = asEvent(entity, value, current);
@@ -136,7 +139,8 @@ final class Expectations {
         if (event != null) {
             return new Expected(true, event.deleted() ? null : content(event), event, event.version(), false, state);
         }
-        // A history window removes gates with their events, so a missing gate does not always mean that nothing was applied.
+        // A history window removes gates with their events, so a missing gate does not always mean that nothing was
+        // applied.
         boolean isDeleted = state.deleted() && (state.gate() >= state.version() || state.pruned());
         return isDeleted || (state.gate() == 0 && !state.pruned() && !state.expired())
                 ? new Expected(true, null, null, state.gate(), false, state)
@@ -156,8 +160,17 @@ final class Expectations {
     private Event asEvent(EntityRef entity, String value, @Nullable Event like) {
         Payload payload = Payload.of(value, context.config().codec());
         return like == null
-                ? new Event(new UUID(0, 0), entity, 1, entity.type() + ".saved", payload, Map.of(), Instant.EPOCH, false)
-                : new Event(like.id(), entity, like.version(), like.type(), payload, like.headers(), like.occurredAt(), false);
+                ? new Event(
+                        new UUID(0, 0), entity, 1, entity.type() + ".saved", payload, Map.of(), Instant.EPOCH, false)
+                : new Event(
+                        like.id(),
+                        entity,
+                        like.version(),
+                        like.type(),
+                        payload,
+                        like.headers(),
+                        like.occurredAt(),
+                        false);
     }
 
     private @Nullable Event upcast(@Nullable Event stored) {
@@ -165,10 +178,13 @@ final class Expectations {
     }
 
     private @Nullable String content(Event event) throws Exception {
-        DeliveryContext tenants = target == null ? null : context.config().deliveryContext(context.audit().name());
+        DeliveryContext tenants = target == null
+                ? null
+                : context.config().deliveryContext(context.audit().name());
         return tenants == null
                 ? store.content(event)
-                : ContextCalls.callAndClose(ContextCalls.open(tenants, event.entity().tenant()), () -> store.content(event));
+                : ContextCalls.callAndClose(
+                        ContextCalls.open(tenants, event.entity().tenant()), () -> store.content(event));
     }
 
     /** Logs only the exception's class, because its message may quote the payload. */

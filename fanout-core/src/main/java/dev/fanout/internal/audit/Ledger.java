@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
-import dev.fanout.AuditedStore.Key;
+import dev.fanout.AuditedStore;
 import dev.fanout.Audits.Kind;
 import dev.fanout.Audits.Pass;
 import dev.fanout.Audits.State;
 import dev.fanout.spi.Lease;
+import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.spi.internal.AuditRecords.Checkpoint;
 import dev.fanout.spi.internal.AuditRecords.Confirmed;
 import dev.fanout.spi.internal.AuditRecords.Control;
 import dev.fanout.spi.internal.AuditRecords.Counts;
 import dev.fanout.spi.internal.AuditRecords.Phase;
 import dev.fanout.spi.internal.AuditRecords.Progress;
-import dev.fanout.spi.internal.AuditRecords;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -90,9 +90,11 @@ final class Ledger {
         if (control.requestedPass() > progress.pass() || !progress.epoch().equals(epoch)) {
             return true;
         }
-        Duration pause = context.audit().settings().interval().plusNanos(context.audit().tick());
+        Duration pause =
+                context.audit().settings().interval().plusNanos(context.audit().tick());
         return progress.phase() == Phase.DONE
-                && (lastPass == null || !databaseTime().isBefore(lastPass.completedAt().plus(pause)));
+                && (lastPass == null
+                        || !databaseTime().isBefore(lastPass.completedAt().plus(pause)));
     }
 
     /** MUST be saved before the pass reads anything, so that a later request gets a higher number. */
@@ -121,14 +123,24 @@ final class Ledger {
     }
 
     void completePass() {
-        lastPass = new Pass(progress.pass(), progress.startedAt(), databaseTime(), progress.checked(), progress.skipped());
+        lastPass =
+                new Pass(progress.pass(), progress.startedAt(), databaseTime(), progress.checked(), progress.skipped());
         progress = new Progress(
-                progress.pass(), progress.epoch(), progress.startedAt(), Phase.DONE, null, 0, 0, Counts.NONE, repairedInPass);
+                progress.pass(),
+                progress.epoch(),
+                progress.startedAt(),
+                Phase.DONE,
+                null,
+                0,
+                0,
+                Counts.NONE,
+                repairedInPass);
     }
 
     /** Returns how many entries may be repaired from the start of this pass to the start of the next. */
     int cap() {
-        boolean isRequested = control.requestedCap() > 0 && control.requestedPass() > (lastPass == null ? 0 : lastPass.number());
+        boolean isRequested =
+                control.requestedCap() > 0 && control.requestedPass() > (lastPass == null ? 0 : lastPass.number());
         return isRequested ? control.requestedCap() : context.audit().settings().repairCap();
     }
 
@@ -149,7 +161,8 @@ final class Ledger {
         if (wrong.isEmpty()) {
             return Set.of();
         }
-        Set<String> known = context.records().storedAmong(name, wrong.stream().map(one -> one.key().id()).toList());
+        Set<String> known = context.records()
+                .storedAmong(name, wrong.stream().map(one -> one.key().id()).toList());
         Set<String> unlisted = new HashSet<>();
         for (Observation one : wrong) {
             String key = one.key().id();
@@ -163,13 +176,15 @@ final class Ledger {
                 lastUnlisted = lastUnlisted.plus(kind, -1);
             }
             cleared.remove(key);
-            found.put(key, new Confirmed(one.key(), kind, one.fields(), one.expected().entityVersion()));
+            found.put(
+                    key,
+                    new Confirmed(one.key(), kind, one.fields(), one.expected().entityVersion()));
         }
         return unlisted;
     }
 
     /** Removes the finding of an entry that is right, if it has one. */
-    void clear(Key key) {
+    void clear(AuditedStore.Key key) {
         found.remove(key.id());
         if (stored > 0) {
             cleared.add(key.id());
@@ -196,7 +211,9 @@ final class Ledger {
 
     /** Writes what has changed, or a heartbeat if one is due. Then reads the requests and the number of findings. */
     void sync() {
-        if (hasUnsavedFindings() || !checkpoint().equals(control.checkpoint()) || context.now() - savedAt >= HEARTBEAT) {
+        if (hasUnsavedFindings()
+                || !checkpoint().equals(control.checkpoint())
+                || context.now() - savedAt >= HEARTBEAT) {
             context.records().save(lease, name, checkpoint(), found.values(), cleared);
             savedAt = context.now();
             found.clear();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
+import dev.fanout.AuditedStore;
 import dev.fanout.AuditedStore.Entry;
-import dev.fanout.AuditedStore.Key;
 import dev.fanout.Audits.Kind;
 import dev.fanout.spi.internal.AuditRecords.EntityState;
 import java.util.List;
@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param found the entry; without content and revision if the store has none
  * @param kind how it differs; null if it is right, or its expected content is unknown
  */
-record Observation(Key key, Entry found, Expected expected, @Nullable Kind kind, List<String> fields) {
+record Observation(
+        AuditedStore.Key key, Entry found, Expected expected, @Nullable Kind kind, List<String> fields) {
 
     private static final long FNV_OFFSET = 0xcbf29ce484222325L;
     private static final long FNV_PRIME = 0x100000001b3L;

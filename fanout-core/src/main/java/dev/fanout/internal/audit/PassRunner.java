@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
-import dev.fanout.AuditedStore.Key;
+import dev.fanout.AuditedStore;
 import dev.fanout.spi.internal.AuditRecords.Counts;
 import dev.fanout.spi.internal.AuditRecords.Phase;
 import dev.fanout.spi.internal.AuditRecords.Progress;
@@ -55,7 +55,9 @@ final class PassRunner {
 
     /** Returns whether the next page can be read. The findings are complete only after all earlier suspects are judged. */
     boolean isReady() {
-        return phase != Phase.DONE && suspects.size() < Suspects.CAPACITY && (phase != Phase.RECHECK || segments.isEmpty());
+        return phase != Phase.DONE
+                && suspects.size() < Suspects.CAPACITY
+                && (phase != Phase.RECHECK || segments.isEmpty());
     }
 
     /** Processes one page, and returns the number of rows to charge to the budget. */
@@ -82,7 +84,7 @@ final class PassRunner {
     }
 
     private Comparison.Page findingsPage(int limit) throws Exception {
-        List<Key> keys = context.records().findingKeys(context.audit().name(), position, limit);
+        List<AuditedStore.Key> keys = context.records().findingKeys(context.audit().name(), position, limit);
         String next = keys.size() < limit ? null : keys.get(keys.size() - 1).id();
         return new Comparison.Page(keys.size(), 0, comparison.observe(keys), next);
     }

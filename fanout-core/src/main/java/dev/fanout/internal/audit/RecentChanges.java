@@ -48,7 +48,9 @@ final class RecentChanges {
         if (source != null) {
             // Overlaps the previous call, because a row's timestamp precedes its commit.
             Duration age = Duration.ofNanos(now - checkedAt + context.audit().tick());
-            context.call("AuditSource.recent", () -> source.recent(age, limit)).stream().limit(limit).forEach(named::add);
+            context.call("AuditSource.recent", () -> source.recent(age, limit)).stream()
+                    .limit(limit)
+                    .forEach(named::add);
         }
         Set<EntityRef> entities = new LinkedHashSet<>(named);
         Map<Integer, Long> positions = new HashMap<>();
@@ -84,7 +86,12 @@ final class RecentChanges {
             long from = Math.max(checkedUpTo.getOrDefault(place.partition(), 0L), end - share);
             context.store()
                     .log()
-                    .read(new StreamPartition(child.stream(), place.partition()), from, (int) (end - from), MAX_BYTES, Duration.ZERO)
+                    .read(
+                            new StreamPartition(child.stream(), place.partition()),
+                            from,
+                            (int) (end - from),
+                            MAX_BYTES,
+                            Duration.ZERO)
                     .records()
                     .forEach(record -> entities.add(record.event().entity()));
         }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
+import dev.fanout.AuditedStore;
 import dev.fanout.AuditSource;
-import dev.fanout.AuditedStore.Key;
 import dev.fanout.AuditedStore.Repair;
 import dev.fanout.Audits.Kind;
 import dev.fanout.EntityRef;
@@ -38,7 +38,8 @@ final class Repairer {
 
     /** Returns whether new findings are repaired at once. During a pass they wait, because their number is not known yet. */
     boolean isAutomatic() {
-        return ledger.progress().phase() == Phase.DONE && context.audit().settings().repairCap() > 0;
+        return ledger.progress().phase() == Phase.DONE
+                && context.audit().settings().repairCap() > 0;
     }
 
     /** Returns whether all current findings may be repaired. If not, it records why. */
@@ -47,8 +48,11 @@ final class Repairer {
         if (!context.audit().canRepair()) {
             refusal = "nothing was repaired, because the store does not implement AuditedStore.repair and canRepair";
         } else if (ledger.findings() + ledger.repairedInPass() > ledger.cap()) {
-            refusal = ledger.findings() + " findings were not repaired, because the cap is " + ledger.cap() + " per pass"
-                    + (ledger.repairedInPass() == 0 ? "" : " and " + ledger.repairedInPass() + " entries were repaired already");
+            refusal =
+                    ledger.findings() + " findings were not repaired, because the cap is " + ledger.cap() + " per pass"
+                            + (ledger.repairedInPass() == 0
+                                    ? ""
+                                    : " and " + ledger.repairedInPass() + " entries were repaired already");
         } else if (comparison.isSourceEmpty()) {
             refusal = "nothing was repaired, because the source has no rows and the repair would empty the store";
         }
@@ -58,9 +62,11 @@ final class Repairer {
 
     /** Repairs entries, and clears the findings of those that are right afterwards. */
     void repair(List<Observation> confirmed, int incarnation) throws Exception {
-        List<Observation> wrong = confirmed.stream().limit(Math.max(0, ledger.cap() - ledger.repairedInPass())).toList();
-        Set<Key> republished = republish(wrong);
-        Map<Key, Observation> written = new LinkedHashMap<>();
+        List<Observation> wrong = confirmed.stream()
+                .limit(Math.max(0, ledger.cap() - ledger.repairedInPass()))
+                .toList();
+        Set<AuditedStore.Key> republished = republish(wrong);
+        Map<AuditedStore.Key, Observation> written = new LinkedHashMap<>();
         int failures = 0;
         for (Observation one : wrong) {
             if (republished.contains(one.key()) || failures == MAX_FAILURES) {
@@ -81,7 +87,8 @@ final class Repairer {
             LOG.info("audit={} repaired entries={}", context.audit().name(), written.size() + republished.size());
         }
         for (Observation after : comparison.observe(List.copyOf(written.keySet()))) {
-            // A store without tombstones does not show that it has applied a deletion between the comparison and the write.
+            // A store without tombstones does not show that it has applied a deletion between the comparison and the
+            // write.
             boolean isRestored = after.kind() == Kind.EXCESS
                     && Objects.requireNonNull(written.get(after.key())).kind() == Kind.MISSING;
             if (after.isRight() || (isRestored && write(after, incarnation))) {
@@ -91,17 +98,19 @@ final class Repairer {
     }
 
     /** Asks the source for new events where a write to the store is impossible, or would leave other children wrong. */
-    private Set<Key> republish(List<Observation> wrong) throws Exception {
+    private Set<AuditedStore.Key> republish(List<Observation> wrong) throws Exception {
         AuditSource source = context.audit().source();
         if (source == null || !source.isPayload() || !context.holdsLease().getAsBoolean()) {
             return Set.of();
         }
         boolean canWrite = comparison.store().canRepair();
-        List<Key> keys = wrong.stream()
-                .filter(one -> one.expected().unpublished() || (!canWrite && one.expected().state() != null))
+        List<AuditedStore.Key> keys = wrong.stream()
+                .filter(one -> one.expected().unpublished()
+                        || (!canWrite && one.expected().state() != null))
                 .map(Observation::key)
                 .toList();
-        List<EntityRef> entities = keys.stream().map(key -> Objects.requireNonNull(key.entity())).toList();
+        List<EntityRef> entities =
+                keys.stream().map(key -> Objects.requireNonNull(key.entity())).toList();
         if (entities.isEmpty() || !context.call("AuditSource.republish", () -> source.republish(entities))) {
             return Set.of();
         }
@@ -115,9 +124,20 @@ final class Repairer {
         // The event only computes the gate version.
         long gateVersion = expected.state() == null
                 ? 0
-                : new Event(new UUID(0, 0), expected.state().entity(), expected.version(), "",
-                        Payload.of("null", context.config().codec()), Map.of(), Instant.EPOCH, false).in(incarnation).gateVersion();
-        Repair repair = new Repair(one.key(), one.found(), expected.content(), event == null ? null : event.in(incarnation), gateVersion);
-        return context.holdsLease().getAsBoolean() && context.call("AuditedStore.repair", () -> comparison.store().repair(repair));
+                : new Event(
+                                new UUID(0, 0),
+                                expected.state().entity(),
+                                expected.version(),
+                                "",
+                                Payload.of("null", context.config().codec()),
+                                Map.of(),
+                                Instant.EPOCH,
+                                false)
+                        .in(incarnation)
+                        .gateVersion();
+        Repair repair = new Repair(
+                one.key(), one.found(), expected.content(), event == null ? null : event.in(incarnation), gateVersion);
+        return context.holdsLease().getAsBoolean()
+                && context.call("AuditedStore.repair", () -> comparison.store().repair(repair));
     }
 }

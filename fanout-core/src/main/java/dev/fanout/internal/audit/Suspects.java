@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
+import dev.fanout.AuditedStore;
 import dev.fanout.AuditSource;
-import dev.fanout.AuditedStore.Key;
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.internal.AuditRecords.Phase;
@@ -33,7 +33,7 @@ final class Suspects {
     private static final long NOT_YET = -1;
 
     private static final class Suspect {
-        private final Key key;
+        private final AuditedStore.Key key;
         private @Nullable Segment segment;
         private boolean repair;
         private int attempts;
@@ -44,7 +44,7 @@ final class Suspects {
         private long publishedAt;
         private long dueAt;
 
-        Suspect(Key key) {
+        Suspect(AuditedStore.Key key) {
             this.key = key;
         }
     }
@@ -116,7 +116,8 @@ final class Suspects {
         suspect.attempts++;
         suspect.digest = seen.digest();
         // An entry from a source's content may depend on the events of other entities, so its own gate proves nothing.
-        suspect.needsCatchUp = !(context.audit().followsEvents() && seen.expected().isApplied());
+        suspect.needsCatchUp =
+                !(context.audit().followsEvents() && seen.expected().isApplied());
         suspect.checksLeft = checks;
         suspect.seenAt = now;
         suspect.publishedAt = context.audit().source() == null || suspect.key.entity() == null ? now : NOT_YET;
@@ -130,7 +131,7 @@ final class Suspects {
         long now = context.now();
         boolean repairs = ledger.progress().phase() == Phase.REPAIR || repairer.isAutomatic();
         int limit = Math.min(comparison.batchSize(), repairs ? REPAIRS_PER_STEP : Comparison.BATCH);
-        List<Key> due = byKey.values().stream()
+        List<AuditedStore.Key> due = byKey.values().stream()
                 .filter(suspect -> suspect.dueAt != NOT_YET && suspect.dueAt <= now)
                 .limit(limit)
                 .map(suspect -> suspect.key)
@@ -157,8 +158,10 @@ final class Suspects {
                 to++;
             }
             List<Suspect> group = waiting.subList(from, to);
-            List<EntityRef> entities =
-                    group.stream().map(suspect -> Objects.requireNonNull(suspect.key.entity())).distinct().toList();
+            List<EntityRef> entities = group.stream()
+                    .map(suspect -> Objects.requireNonNull(suspect.key.entity()))
+                    .distinct()
+                    .toList();
             Duration age = Duration.ofNanos(now - waiting.get(to - 1).seenAt);
             Set<EntityRef> pending = context.call("AuditSource.pending", () -> source.pending(entities, age));
             for (Suspect suspect : group) {
@@ -198,7 +201,7 @@ final class Suspects {
         suspect.dueAt = context.now() + context.audit().settings().grace().toNanos() / checks + 1;
     }
 
-    private void check(List<Key> due) throws Exception {
+    private void check(List<AuditedStore.Key> due) throws Exception {
         List<Observation> observations = comparison.observe(due);
         long now = context.now();
         List<Observation> confirmed = new ArrayList<>();

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
-import java.util.Set;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.UpstreamChain;
-import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.internal.AuditRecords.Scope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +25,8 @@ record Target(List<Attachment> path, @Nullable ChildFilter filter, Set<String> e
 
     /** Returns the child's attachment, or empty while it is detached or its store is being refilled. */
     static Optional<Attachment> auditable(Layout layout, String child) {
-        return layout.attachment(child).filter(attachment -> layout.filling(attachment).isEmpty());
+        return layout.attachment(child)
+                .filter(attachment -> layout.filling(attachment).isEmpty());
     }
 
     /** Identifies a life of the child's store and gates. */
@@ -37,7 +38,10 @@ record Target(List<Attachment> path, @Nullable ChildFilter filter, Set<String> e
         List<Attachment> path = new ArrayList<>(UpstreamChain.upstream(layout, child));
         path.add(child);
         UpstreamChain chain = UpstreamChain.to(registry.find(child.child()).orElseThrow(), config, registry, layout);
-        return new Target(path, chain.unknown().isEmpty() ? chain.childFilter() : null, layout.stream(path.get(0).stream()).orElseThrow().entityTypes());
+        return new Target(
+                path,
+                chain.unknown().isEmpty() ? chain.childFilter() : null,
+                layout.stream(path.get(0).stream()).orElseThrow().entityTypes());
     }
 
     Attachment child() {

@@ -35,7 +35,7 @@ public final class LeasableResources<T> {
     private int cursors;
 
     public LeasableResources(Layout layout, List<ChildSpec<T>> specs, Set<String> shadowAudits, int incarnation) {
-this.shadowAudits = shadowAudits;
+        this.shadowAudits = shadowAudits;
         this.layout = layout;
         this.specs = specs;
         this.incarnation = incarnation;

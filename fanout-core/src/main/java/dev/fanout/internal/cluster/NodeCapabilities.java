@@ -53,8 +53,9 @@ public final class NodeCapabilities {
      *
      * @param functions the names of the registered instance filters
      */
-    public NodeCapabilities(ChildRegistry<?> childRegistry, Set<String> functions, Set<String> shadowAudits, Queues queues) {
-this.shadowAudits = shadowAudits;
+    public NodeCapabilities(
+            ChildRegistry<?> childRegistry, Set<String> functions, Set<String> shadowAudits, Queues queues) {
+        this.shadowAudits = shadowAudits;
         this.childRegistry = childRegistry;
         this.functions = functions;
         this.queues = queues;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
-import org.jspecify.annotations.Nullable;
 import dev.fanout.ChildSpec;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.StreamPartition;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A unit of work that one node at a time owns through a lease. A worker is replaced when its resource is no longer

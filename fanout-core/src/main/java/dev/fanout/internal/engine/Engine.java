@@ -92,7 +92,10 @@ public final class Engine<T> {
         this.engineConfig = engineConfig;
         this.childRegistry = new ChildRegistry<>(engineConfig.children());
         this.nodeCapabilities = new NodeCapabilities(
-                childRegistry, engineConfig.instanceFilters().keySet(), engineConfig.shadowAudits().keySet(), store.queues());
+                childRegistry,
+                engineConfig.instanceFilters().keySet(),
+                engineConfig.shadowAudits().keySet(),
+                store.queues());
         this.layoutCache = new LayoutCache<>(store, engineConfig);
         this.platform = store.platform();
         this.notificationRouter = new NotificationRouter(store);

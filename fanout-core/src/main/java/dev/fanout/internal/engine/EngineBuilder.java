@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
-import dev.fanout.internal.audit.AuditDefinition;
 import dev.fanout.Audit;
 import dev.fanout.AuditSource;
 import dev.fanout.ChildSpec;
@@ -18,6 +17,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.Upcaster;
 import dev.fanout.internal.append.FanoutInterceptorChain;
+import dev.fanout.internal.audit.AuditDefinition;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.retention.HistoryRules;
@@ -178,7 +178,9 @@ public final class EngineBuilder<T> {
                 name,
                 warnings,
                 new FanoutInterceptorChain(interceptors, warnings),
-deliveryContext, shadowAudits, auditSources);
+                deliveryContext,
+                shadowAudits,
+                auditSources);
         children.values().forEach(engineConfig::childFilter);
         AuditDefinition.checkAll(engineConfig, store);
         return new Engine<>(store, engineConfig);

@@ -2,12 +2,11 @@
 package dev.fanout.internal.engine;
 
 import dev.fanout.ChildSpec;
-import java.util.Objects;
-import dev.fanout.internal.audit.AuditWorker;
-import dev.fanout.internal.audit.AuditDefinition;
 import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.Settings;
+import dev.fanout.internal.audit.AuditDefinition;
+import dev.fanout.internal.audit.AuditWorker;
 import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.cluster.DelayRollout;
 import dev.fanout.internal.cluster.FilterRollout;
@@ -39,6 +38,7 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.Wakes;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -94,7 +94,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.nodeCapabilities = nodeCapabilities;
         this.filterRollout = filterRollout;
         this.delayRollout = delayRollout;
-        this.leasableResources = new LeasableResources<>(layout, childRegistry.all(), engineConfig.shadowAudits().keySet(), 0);
+        this.leasableResources = new LeasableResources<>(
+                layout, childRegistry.all(), engineConfig.shadowAudits().keySet(), 0);
         this.membership =
                 new Membership(store.leases(), settings, platform, engineConfig.nodeName(), nodeCapabilities::names);
         this.reconciler = new Reconciler(
@@ -341,7 +342,9 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         ChildSpec<T> child = resource.child();
         AuditDefinition audit = child != null
                 ? AuditDefinition.of(child, config, childRegistry.all())
-                : AuditDefinition.shadow(resource.audit(), Objects.requireNonNull(config.shadowAudits().get(resource.audit())));
+                : AuditDefinition.shadow(
+                        resource.audit(),
+                        Objects.requireNonNull(config.shadowAudits().get(resource.audit())));
         return new AuditWorker<>(audit, lease, reconciler, context.store(), config, childRegistry, this::layout);
     }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.topology;
 
-import dev.fanout.AuditSource;
 import dev.fanout.Audit;
+import dev.fanout.AuditSource;
 import dev.fanout.ChildSpec;
 import dev.fanout.Codec;
 import dev.fanout.DeliveryContext;
@@ -49,16 +49,16 @@ public record EngineConfig<T>(
         WarningThrottle warnings,
         FanoutInterceptorChain fanoutInterceptorChain,
         @Nullable DeliveryContext deliveryContext,
-Map<String, Audit> shadowAudits,
-Map<String, AuditSource> auditSources) {
+        Map<String, Audit> shadowAudits,
+        Map<String, AuditSource> auditSources) {
 
     /** Copies the collections. */
     public EngineConfig {
         streams = List.copyOf(streams);
         children = List.copyOf(children);
         filters = Map.copyOf(filters);
-shadowAudits = Map.copyOf(shadowAudits);
-auditSources = Map.copyOf(auditSources);
+        shadowAudits = Map.copyOf(shadowAudits);
+        auditSources = Map.copyOf(auditSources);
         instanceFilters = Map.copyOf(instanceFilters);
     }
 

@@ -21,36 +21,56 @@ public final class AuditProblems {
         String name = audit.name();
         List<Status.Problem> problems = new ArrayList<>();
         if (audit.findings() > 0) {
-            problems.add(error("audit_findings", name,
+            problems.add(error(
+                    "audit_findings",
+                    name,
                     "the store is wrong: " + audit.missing() + " missing, " + audit.different() + " different and "
                             + audit.excess() + " excess entries",
-                    "List them with `fanout audit " + name + "`, and find their cause. Then run `fanout audit repair " + name
-                            + " --max N`" + (audit.shadow() ? "." : ", or rebuild the child.")));
+                    "List them with `fanout audit " + name + "`, and find their cause. Then run `fanout audit repair "
+                            + name + " --max N`" + (audit.shadow() ? "." : ", or rebuild the child.")));
         }
-        audit.repairRefusal().ifPresent(why -> problems.add(error("audit_repair_refused", name, why,
-                "Check that the expected values are right. Then run `fanout audit repair " + name
-                        + " --max N` with a sufficient cap, or correct the store in another way.")));
+        audit.repairRefusal()
+                .ifPresent(why -> problems.add(error(
+                        "audit_repair_refused",
+                        name,
+                        why,
+                        "Check that the expected values are right. Then run `fanout audit repair " + name
+                                + " --max N` with a sufficient cap, or correct the store in another way.")));
         if (audit.state() == State.STOPPED) {
-            problems.add(error("audit_stopped", name, "no node has run the audit for over a minute",
+            problems.add(error(
+                    "audit_stopped",
+                    name,
+                    "no node has run the audit for over a minute",
                     "Start a node that declares it. If it was removed from the code, run `fanout audit remove " + name
                             + "` or call audits().remove(..)."));
             return problems;
         }
-        audit.error().ifPresent(why -> problems.add(error("audit_failing", name, "the audit cannot run: " + why,
-                "Check the audit's source and the connection to its store. The audit retries by itself.")));
+        audit.error()
+                .ifPresent(why -> problems.add(error(
+                        "audit_failing",
+                        name,
+                        "the audit cannot run: " + why,
+                        "Check the audit's source and the connection to its store. The audit retries by itself.")));
         if (overdue) {
-            problems.add(error("audit_overdue", name,
-                    audit.lastPass().map(pass -> "no pass has been completed since " + pass.completedAt())
+            problems.add(error(
+                    "audit_overdue",
+                    name,
+                    audit.lastPass()
+                            .map(pass -> "no pass has been completed since " + pass.completedAt())
                             .orElse("no pass has been completed yet"),
                     audit.state() == State.WAITING
                             ? "Attach the child, or let its rebuild finish."
                             : "Raise the audit's rowsPerSecond or overdueAfter."));
         }
-        audit.lastPass().filter(pass -> pass.skipped() * 10 > pass.checked()).ifPresent(pass -> problems.add(new Status.Problem(
-                "audit_incomplete", name, Status.Severity.WARNING,
-                "the last pass could not judge " + pass.skipped() + " of " + pass.checked() + " entries",
-                "Check that the child runs and has no parked entities, that the history keeps the newest events, and that the"
-                        + " same row always gives the same content.")));
+        audit.lastPass()
+                .filter(pass -> pass.skipped() * 10 > pass.checked())
+                .ifPresent(pass -> problems.add(new Status.Problem(
+                        "audit_incomplete",
+                        name,
+                        Status.Severity.WARNING,
+                        "the last pass could not judge " + pass.skipped() + " of " + pass.checked() + " entries",
+                        "Check that the child runs and has no parked entities, that the history keeps the newest events, and that the"
+                                + " same row always gives the same content.")));
         return problems;
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi.internal;
 
-import dev.fanout.AuditedStore.Key;
+import dev.fanout.AuditedStore;
 import dev.fanout.Audits.Finding;
 import dev.fanout.Audits.Kind;
 import dev.fanout.Audits.Pass;
@@ -74,7 +74,9 @@ public interface AuditRecords {
         /** Returns the higher number of each kind. */
         public Counts max(Counts other) {
             return new Counts(
-                    Math.max(missing, other.missing), Math.max(different, other.different), Math.max(excess, other.excess));
+                    Math.max(missing, other.missing),
+                    Math.max(different, other.different),
+                    Math.max(excess, other.excess));
         }
 
         /** Returns the sum of all kinds. */
@@ -141,7 +143,7 @@ public interface AuditRecords {
      *
      * @param version the entity's version when it was compared. The finding is dropped if the entity was erased since
      */
-    record Confirmed(Key key, Kind kind, List<String> fields, long version) {}
+    record Confirmed(AuditedStore.Key key, Kind kind, List<String> fields, long version) {}
 
     /**
      * The path of events to an audited child.
@@ -196,13 +198,14 @@ public interface AuditRecords {
      * @param cleared the keys of the findings to remove; none of them is among {@code found}
      * @throws dev.fanout.spi.FencedException if another node has acquired the lease; nothing is stored
      */
-    void save(Lease lease, String audit, Checkpoint checkpoint, Collection<Confirmed> found, Collection<String> cleared);
+    void save(
+            Lease lease, String audit, Checkpoint checkpoint, Collection<Confirmed> found, Collection<String> cleared);
 
     /** Returns those of the keys that have a stored finding. */
     Set<String> storedAmong(String audit, List<String> keys);
 
     /** Reads the keys of the stored findings after a key, or from the start, in an order that the store chooses. */
-    List<Key> findingKeys(String audit, @Nullable String after, int limit);
+    List<AuditedStore.Key> findingKeys(String audit, @Nullable String after, int limit);
 
     /** Reads the state of all audits, ordered by name. */
     List<Summary> summaries();

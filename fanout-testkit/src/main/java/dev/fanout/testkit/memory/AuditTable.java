@@ -7,10 +7,10 @@ import dev.fanout.Audits.Summary;
 import dev.fanout.EntityRef;
 import dev.fanout.Status;
 import dev.fanout.spi.internal.AuditProblems;
+import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.spi.internal.AuditRecords.Checkpoint;
 import dev.fanout.spi.internal.AuditRecords.Confirmed;
 import dev.fanout.spi.internal.AuditRecords.Counts;
-import dev.fanout.spi.internal.AuditRecords;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -58,19 +58,27 @@ final class AuditTable {
     }
 
     void erase(EntityRef entity) {
-        findings.values().forEach(rows -> undoLog.removeIf(
-                rows, key -> entity.equals(Objects.requireNonNull(rows.get(key)).finding().key().entity())));
+        findings.values()
+                .forEach(rows -> undoLog.removeIf(
+                        rows,
+                        key -> entity.equals(Objects.requireNonNull(rows.get(key))
+                                .finding()
+                                .key()
+                                .entity())));
     }
 
     List<Summary> summaries(Instant now) {
-        return audits.entrySet().stream().map(audit -> summary(audit.getKey(), audit.getValue(), now)).toList();
+        return audits.entrySet().stream()
+                .map(audit -> summary(audit.getKey(), audit.getValue(), now))
+                .toList();
     }
 
     List<Status.Problem> problems(Instant now) {
         List<Status.Problem> problems = new ArrayList<>();
         audits.forEach((name, row) -> {
             Summary summary = summary(name, row, now);
-            problems.addAll(AuditProblems.of(summary, summary.age().compareTo(row.checkpoint().maxAge()) > 0));
+            problems.addAll(AuditProblems.of(
+                    summary, summary.age().compareTo(row.checkpoint().maxAge()) > 0));
         });
         return problems;
     }

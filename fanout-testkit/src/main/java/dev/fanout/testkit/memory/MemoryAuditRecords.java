@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.AuditedStore.Key;
+import dev.fanout.AuditedStore;
 import dev.fanout.Audits.Finding;
 import dev.fanout.Audits.Pass;
 import dev.fanout.Audits.State;
@@ -44,21 +44,41 @@ final class MemoryAuditRecords implements AuditRecords {
 
     @Override
     public List<EntityState> entities(Scope scope, List<EntityRef> entities, boolean withEvents) {
-        return nodeConnection.read(() -> entities.stream().flatMap(entity -> state(scope, entity, withEvents).stream()).toList());
+        return nodeConnection.read(() -> entities.stream()
+                .flatMap(entity -> state(scope, entity, withEvents).stream())
+                .toList());
     }
 
     private Optional<EntityState> state(Scope scope, EntityRef entity, boolean withEvent) {
         return database.entities.row(entity).map(row -> {
             long gate = database.cursors.gate(scope.attachment(), row.no()).orElse(0);
-            Optional<EventRow> newest = database.entities.event(entity, row.version()).filter(event -> withEvent);
-            boolean routed = newest.filter(event -> event.streams().contains(scope.stream())).isPresent();
-            boolean parked = withEvent && database.layout.layout().attachments().stream()
-                    .filter(child -> child.no() == scope.attachment() || scope.upstream().contains(child.no()))
-                    .anyMatch(child -> database.parked.isParked(child, row.no()));
-            Event event = newest.filter(any -> routed || gate > 0).map(stored -> stored.event(storeConfig.codec())).orElse(null);
-            boolean expired = withEvent && gate == 0 && database.rebuilds.pruned().containsKey(scope.stream())
- && database.entities.event(entity, 1).isEmpty();
-return new EntityState(row.no(), entity, row.version(), row.deleted(), gate, parked, routed, withEvent && newest.isEmpty(), expired, event);
+            Optional<EventRow> newest =
+                    database.entities.event(entity, row.version()).filter(event -> withEvent);
+            boolean routed = newest.filter(event -> event.streams().contains(scope.stream()))
+                    .isPresent();
+            boolean parked = withEvent
+                    && database.layout.layout().attachments().stream()
+                            .filter(child -> child.no() == scope.attachment()
+                                    || scope.upstream().contains(child.no()))
+                            .anyMatch(child -> database.parked.isParked(child, row.no()));
+            Event event = newest.filter(any -> routed || gate > 0)
+                    .map(stored -> stored.event(storeConfig.codec()))
+                    .orElse(null);
+            boolean expired = withEvent
+                    && gate == 0
+                    && database.rebuilds.pruned().containsKey(scope.stream())
+                    && database.entities.event(entity, 1).isEmpty();
+            return new EntityState(
+                    row.no(),
+                    entity,
+                    row.version(),
+                    row.deleted(),
+                    gate,
+                    parked,
+                    routed,
+                    withEvent && newest.isEmpty(),
+                    expired,
+                    event);
         });
     }
 
@@ -72,8 +92,14 @@ return new EntityState(row.no(), entity, row.version(), row.deleted(), gate, par
 
     @Override
     public Optional<Control> control(String audit) {
-        return nodeConnection.read(() -> database.audits.find(audit).map(row -> new Control(
-                database.clock.instant(), row.checkpoint(), row.requestedPass(), row.requestedCap(), database.audits.findings(audit).size())));
+        return nodeConnection.read(() -> database.audits
+                .find(audit)
+                .map(row -> new Control(
+                        database.clock.instant(),
+                        row.checkpoint(),
+                        row.requestedPass(),
+                        row.requestedCap(),
+                        database.audits.findings(audit).size())));
     }
 
     @Override
@@ -81,7 +107,8 @@ return new EntityState(row.no(), entity, row.version(), row.deleted(), gate, par
         nodeConnection.writeAsync(() -> {
             if (database.audits.find(audit).isEmpty()) {
                 Instant now = database.clock.instant();
-                Checkpoint first = new Checkpoint(shadow, State.IDLE, Progress.NONE, null, Counts.NONE, 0, maxAge, null, null);
+                Checkpoint first =
+                        new Checkpoint(shadow, State.IDLE, Progress.NONE, null, Counts.NONE, 0, maxAge, null, null);
                 database.audits.put(audit, new AuditTable.AuditRow(first, now, now, 0, 0));
             }
             return true;
@@ -89,18 +116,25 @@ return new EntityState(row.no(), entity, row.version(), row.deleted(), gate, par
     }
 
     @Override
-    public void save(Lease lease, String audit, Checkpoint checkpoint, Collection<Confirmed> found, Collection<String> cleared) {
+    public void save(
+            Lease lease, String audit, Checkpoint checkpoint, Collection<Confirmed> found, Collection<String> cleared) {
         nodeConnection.writeAsync(() -> {
             database.leases.fence(lease);
             database.audits.find(audit).ifPresent(row -> {
                 Instant now = database.clock.instant();
-                database.audits.put(audit, new AuditTable.AuditRow(checkpoint, row.createdAt(), now, row.requestedPass(), row.requestedCap()));
+                database.audits.put(
+                        audit,
+                        new AuditTable.AuditRow(
+                                checkpoint, row.createdAt(), now, row.requestedPass(), row.requestedCap()));
                 Map<String, AuditTable.FindingRow> findings = database.audits.findings(audit);
                 cleared.forEach(key -> database.undoLog.remove(findings, key));
                 for (Confirmed one : found) {
                     AuditTable.FindingRow before = findings.get(one.key().id());
                     if (checkpoint.shadow() || !isErasedSince(one)) {
-                        database.undoLog.put(findings, one.key().id(), new AuditTable.FindingRow(one, before == null ? now : before.foundAt()));
+                        database.undoLog.put(
+                                findings,
+                                one.key().id(),
+                                new AuditTable.FindingRow(one, before == null ? now : before.foundAt()));
                     }
                 }
             });
@@ -117,15 +151,18 @@ return new EntityState(row.no(), entity, row.version(), row.deleted(), gate, par
 
     @Override
     public Set<String> storedAmong(String audit, List<String> keys) {
-        return nodeConnection.read(() -> keys.stream().filter(database.audits.findings(audit)::containsKey).collect(Collectors.toSet()));
+        return nodeConnection.read(() -> keys.stream()
+                .filter(database.audits.findings(audit)::containsKey)
+                .collect(Collectors.toSet()));
     }
 
     @Override
-    public List<Key> findingKeys(String audit, @Nullable String after, int limit) {
-        return nodeConnection.read(() -> database.audits.findings(audit).tailMap(after == null ? "" : after, after == null).values().stream()
-                .limit(limit)
-                .map(row -> row.finding().key())
-                .toList());
+    public List<AuditedStore.Key> findingKeys(String audit, @Nullable String after, int limit) {
+        return nodeConnection.read(() ->
+                database.audits.findings(audit).tailMap(after == null ? "" : after, after == null).values().stream()
+                        .limit(limit)
+                        .map(row -> row.finding().key())
+                        .toList());
     }
 
     @Override
@@ -149,13 +186,19 @@ return new EntityState(row.no(), entity, row.version(), row.deleted(), gate, par
 
     @Override
     public long request(String audit, int cap) {
-        return nodeConnection.write(() -> database.audits.find(audit).map(row -> {
-            Pass last = row.checkpoint().lastPass();
-            int open = row.requestedPass() > (last == null ? 0 : last.number()) ? row.requestedCap() : 0;
-            long pass = Math.max(row.checkpoint().progress().pass(), row.requestedPass()) + 1;
-            database.audits.put(audit, new AuditTable.AuditRow(row.checkpoint(), row.createdAt(), row.seenAt(), pass, cap > 0 ? cap : open));
-            return pass;
-        }).orElse(0L));
+        return nodeConnection.write(() -> database.audits
+                .find(audit)
+                .map(row -> {
+                    Pass last = row.checkpoint().lastPass();
+                    int open = row.requestedPass() > (last == null ? 0 : last.number()) ? row.requestedCap() : 0;
+                    long pass = Math.max(row.checkpoint().progress().pass(), row.requestedPass()) + 1;
+                    database.audits.put(
+                            audit,
+                            new AuditTable.AuditRow(
+                                    row.checkpoint(), row.createdAt(), row.seenAt(), pass, cap > 0 ? cap : open));
+                    return pass;
+                })
+                .orElse(0L));
     }
 
     @Override

@@ -65,7 +65,7 @@ final class MemoryErasures implements Erasures, ErasureEvidence {
                             entity, any, any, Optional.empty(), List.of(tombstone), Optional.empty())));
             tx.commit(true, () -> {
                 record(entity, row);
-database.audits.erase(entity);
+                database.audits.erase(entity);
                 database.entities.rewrite(entity, event -> tombstone(event.id(), entity, event.routes()));
             });
         }

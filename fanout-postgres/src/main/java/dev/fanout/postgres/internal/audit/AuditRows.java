@@ -155,6 +155,8 @@ public final class AuditRows {
     }
 
     static String decode(String encoded) {
-        return ByteBuffer.wrap(Base64.getDecoder().decode(encoded)).asCharBuffer().toString();
+        return ByteBuffer.wrap(Base64.getDecoder().decode(encoded))
+                .asCharBuffer()
+                .toString();
     }
 }

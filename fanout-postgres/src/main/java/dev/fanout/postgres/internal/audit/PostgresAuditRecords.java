@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.audit;
 
-import dev.fanout.AuditedStore.Key;
+import dev.fanout.AuditedStore;
 import dev.fanout.Audits.Finding;
 import dev.fanout.Audits.Summary;
 import dev.fanout.EntityRef;
@@ -50,7 +50,8 @@ public final class PostgresAuditRecords implements AuditRecords {
 
     @Override
     public List<EntityState> entities(Scope scope, long after, int limit) {
-        return query("audit/page-entities", to -> bind(to, scope, true).add(after).add(limit), this::states);
+        return query(
+                "audit/page-entities", to -> bind(to, scope, true).add(after).add(limit), this::states);
     }
 
     @Override
@@ -59,12 +60,16 @@ public final class PostgresAuditRecords implements AuditRecords {
     }
 
     private static Parameters bind(Parameters to, Scope scope, boolean withEvents) throws SQLException {
-        int[] path = Stream.concat(scope.upstream().stream(), Stream.of(scope.attachment())).mapToInt(no -> no).toArray();
+        int[] path = Stream.concat(scope.upstream().stream(), Stream.of(scope.attachment()))
+                .mapToInt(no -> no)
+                .toArray();
         return to.add(scope.stream()).add(scope.attachment()).add(path).add(withEvents);
     }
 
     private static Parameters bind(Parameters to, List<EntityRef> entities) throws SQLException {
-        return to.add(texts(entities, EntityRef::tenant)).add(texts(entities, EntityRef::type)).add(texts(entities, EntityRef::id));
+        return to.add(texts(entities, EntityRef::tenant))
+                .add(texts(entities, EntityRef::type))
+                .add(texts(entities, EntityRef::id));
     }
 
     private static <E> String[] texts(Collection<E> items, Function<E, @Nullable String> text) {
@@ -83,7 +88,9 @@ public final class PostgresAuditRecords implements AuditRecords {
                     rows.getBoolean("entity_deleted"),
                     rows.getLong("gate"),
                     rows.getBoolean("parked"),
-                    rows.getBoolean("routed"), rows.getBoolean("pruned"), rows.getBoolean("expired"),
+                    rows.getBoolean("routed"),
+                    rows.getBoolean("pruned"),
+                    rows.getBoolean("expired"),
                     newest));
         }
         return states;
@@ -92,7 +99,9 @@ public final class PostgresAuditRecords implements AuditRecords {
     @Override
     public List<Event> events(Map<EntityRef, Long> versions) {
         List<EntityRef> entities = List.copyOf(versions.keySet());
-        long[] wanted = entities.stream().mapToLong(entity -> versions.getOrDefault(entity, 0L)).toArray();
+        long[] wanted = entities.stream()
+                .mapToLong(entity -> versions.getOrDefault(entity, 0L))
+                .toArray();
         return query("audit/read-applied-events", to -> bind(to, entities).add(wanted), rows -> {
             EventRowMapper mapper = new EventRowMapper(rows, storeContext.codec());
             List<Event> events = new ArrayList<>();
@@ -105,24 +114,35 @@ public final class PostgresAuditRecords implements AuditRecords {
 
     @Override
     public Optional<Control> control(String audit) {
-        return list("audit/read-audit", to -> to.add(audit), AuditRows::control).stream().findFirst();
+        return list("audit/read-audit", to -> to.add(audit), AuditRows::control).stream()
+                .findFirst();
     }
 
     @Override
     public void create(String audit, boolean shadow, Duration maxAge) {
         storeContext.connectionRunner().transaction("storing an audit", connection -> {
             try (PreparedStatement statement = prepare(connection, "jdbc/begin-engine", "audit/create-audit")) {
-                Parameters.of(statement).add(storeContext.idleTimeout()).add(audit).add(shadow).add(maxAge.toMillis());
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(audit)
+                        .add(shadow)
+                        .add(maxAge.toMillis());
                 return statement.execute();
             }
         });
     }
 
     @Override
-    public void save(Lease lease, String audit, Checkpoint checkpoint, Collection<Confirmed> found, Collection<String> cleared) {
+    public void save(
+            Lease lease, String audit, Checkpoint checkpoint, Collection<Confirmed> found, Collection<String> cleared) {
         storeContext.connectionRunner().transaction("storing the progress of an audit", connection -> {
             try (PreparedStatement statement = prepare(
-                    connection, "jdbc/begin-engine", "audit/save-audit", "audit/clear-findings", "audit/store-findings", "log/assert-lease")) {
+                    connection,
+                    "jdbc/begin-engine",
+                    "audit/save-audit",
+                    "audit/clear-findings",
+                    "audit/store-findings",
+                    "log/assert-lease")) {
                 AuditRows.bind(Parameters.of(statement).add(storeContext.idleTimeout()), checkpoint)
                         .add(audit)
                         .add(audit)
@@ -167,11 +187,13 @@ public final class PostgresAuditRecords implements AuditRecords {
     }
 
     @Override
-    public List<Key> findingKeys(String audit, @Nullable String after, int limit) {
+    public List<AuditedStore.Key> findingKeys(String audit, @Nullable String after, int limit) {
         return list(
                 "audit/page-findings",
-                to -> to.add(audit).add(after == null ? null : AuditRows.encode(after)).add(limit),
-                row -> new Key(AuditRows.decode(row.getString("exact_key")), AuditRows.entity(row)));
+                to -> to.add(audit)
+                        .add(after == null ? null : AuditRows.encode(after))
+                        .add(limit),
+                row -> new AuditedStore.Key(AuditRows.decode(row.getString("exact_key")), AuditRows.entity(row)));
     }
 
     @Override
@@ -186,12 +208,17 @@ public final class PostgresAuditRecords implements AuditRecords {
 
     @Override
     public long request(String audit, int cap) {
-        return change("requesting a pass of an audit", "audit/request-pass", to -> to.add(cap).add(audit)).orElse(0L);
+        return change(
+                        "requesting a pass of an audit",
+                        "audit/request-pass",
+                        to -> to.add(cap).add(audit))
+                .orElse(0L);
     }
 
     @Override
     public boolean remove(String audit) {
-        return change("removing an audit", "audit/remove-audit", to -> to.add(audit)).isPresent();
+        return change("removing an audit", "audit/remove-audit", to -> to.add(audit))
+                .isPresent();
     }
 
     /** Runs a durable transaction whose statement returns at most one number. */
@@ -199,7 +226,8 @@ public final class PostgresAuditRecords implements AuditRecords {
         return storeContext.connectionRunner().transaction(what, connection -> {
             try (PreparedStatement statement = prepare(connection, "jdbc/begin-engine", "jdbc/commit-durably", name)) {
                 arguments.addTo(Parameters.of(statement).add(storeContext.idleTimeout()));
-                return MultiResults.of(statement).skip(3).all(row -> row.getLong(1)).stream().findFirst();
+                return MultiResults.of(statement).skip(3).all(row -> row.getLong(1)).stream()
+                        .findFirst();
             }
         });
     }

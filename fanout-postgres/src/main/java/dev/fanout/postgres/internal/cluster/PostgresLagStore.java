@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
-import dev.fanout.postgres.internal.audit.PostgresAuditRecords;
-import dev.fanout.postgres.internal.audit.AuditRows;
-import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
+import dev.fanout.postgres.internal.audit.AuditRows;
+import dev.fanout.postgres.internal.audit.PostgresAuditRecords;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
@@ -17,6 +16,7 @@ import dev.fanout.spi.Causes;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Distances;
+import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.spi.internal.DocumentOperations;
 import dev.fanout.spi.internal.RebuildProblems;
 import dev.fanout.spi.internal.TableSizes;
@@ -33,7 +33,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Reads lag and status from the public monitoring views, and stores the latest failures and reported problems. */
-public final class PostgresLagStore implements Distances, TableSizes, DocumentOperations.Provider, AuditRecords.Provider {
+public final class PostgresLagStore
+        implements Distances, TableSizes, DocumentOperations.Provider, AuditRecords.Provider {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -64,11 +65,15 @@ public final class PostgresLagStore implements Distances, TableSizes, DocumentOp
 
     private Reading read(Connection connection) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements.chain(
-                "jdbc/plan-by-index", "cluster/read-problems", "rebuild/read-rebuild-problems", "audit/read-audit-status", "cluster/read-lag"))) {
+                "jdbc/plan-by-index",
+                "cluster/read-problems",
+                "rebuild/read-rebuild-problems",
+                "audit/read-audit-status",
+                "cluster/read-lag"))) {
             MultiResults results = MultiResults.of(statement).skip(1);
             List<Status.Problem> problems = new ArrayList<>(results.all(PostgresLagStore::problem));
             problems.addAll(results.skip(1).all(PostgresLagStore::rebuildProblem));
-results.skip(1).all(AuditRows::problems).forEach(problems::addAll);
+            results.skip(1).all(AuditRows::problems).forEach(problems::addAll);
             ResultSet row = results.skip(1).rows();
             List<Lane> lanes = new ArrayList<>();
             List<Place> places = new ArrayList<>();

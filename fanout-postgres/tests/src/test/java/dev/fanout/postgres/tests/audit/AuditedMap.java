@@ -22,7 +22,8 @@ final class AuditedMap implements Projection, AuditedStore {
 
     @Override
     public synchronized Outcome apply(Event event) {
-        Value value = new Value(event.gateVersion(), event.deleted() ? null : event.payload().json());
+        Value value = new Value(
+                event.gateVersion(), event.deleted() ? null : event.payload().json());
         values.merge(event.entity().id(), value, (old, next) -> next.version() > old.version() ? next : old);
         return Outcome.applied();
     }
@@ -52,9 +53,12 @@ final class AuditedMap implements Projection, AuditedStore {
         List<Key> keys = values.tailMap(Objects.requireNonNullElse(position, ""), false).entrySet().stream()
                 .filter(entry -> entry.getValue().content() != null)
                 .limit(limit)
-                .map(entry -> new Key(entry.getKey(), entry.getKey().startsWith("foreign") ? null : EntityRef.of("asset", entry.getKey())))
+                .map(entry -> new Key(
+                        entry.getKey(),
+                        entry.getKey().startsWith("foreign") ? null : EntityRef.of("asset", entry.getKey())))
                 .toList();
-        return new Audit.Page<>(keys, keys.size() < limit ? null : keys.get(limit - 1).id());
+        return new Audit.Page<>(
+                keys, keys.size() < limit ? null : keys.get(limit - 1).id());
     }
 
     @Override

@@ -43,12 +43,19 @@ class ContentAuditTest {
 
     private Fanout<Connection> start(DataSource pool) throws Exception {
         Audit audit = Audit.defaults().grace(Duration.ofMillis(50)).rowsPerSecond(100_000);
-        Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(pool))
-                .stream("assets", s -> s.entities("asset").partitions(2))
-                .child(CHILD, c -> c.of("assets").selfGated(store).latestOnly().filter(Filter.type("asset.saved")).audit(audit))
+        Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(pool)).stream(
+                        "assets", s -> s.entities("asset").partitions(2))
+                .child(
+                        CHILD,
+                        c -> c.of("assets")
+                                .selfGated(store)
+                                .latestOnly()
+                                .filter(Filter.type("asset.saved"))
+                                .audit(audit))
                 .build();
         fanout.start();
-        fanout.inTransaction(tx -> fanout.append(tx, IntStream.range(0, 300).mapToObj(i -> saved("a" + i, 1)).toList()));
+        fanout.inTransaction(tx -> fanout.append(
+                tx, IntStream.range(0, 300).mapToObj(i -> saved("a" + i, 1)).toList()));
         until(() -> store.values.size() == 300 && fanout.audits().find(CHILD).isPresent());
         return fanout;
     }
@@ -62,7 +69,10 @@ class ContentAuditTest {
     }
 
     private static Summary after(Audits audits, long pass) {
-        until(() -> audits.find(CHILD).flatMap(Summary::lastPass).filter(last -> last.number() >= pass).isPresent());
+        until(() -> audits.find(CHILD)
+                .flatMap(Summary::lastPass)
+                .filter(last -> last.number() >= pass)
+                .isPresent());
         return audits.find(CHILD).orElseThrow();
     }
 
@@ -71,8 +81,10 @@ class ContentAuditTest {
         AtomicBoolean writing = new AtomicBoolean(true);
         try (var pool = database.pool(6);
                 Fanout<Connection> fanout = start(pool);
-                Fanout<Connection> operator = Fanout.builder(PostgresStore.of(pool)).build()) {
-            fanout.inTransaction(tx -> fanout.append(tx, Append.to("asset", "a9").eventJson("asset.viewed", "{}")));
+                Fanout<Connection> operator =
+                        Fanout.builder(PostgresStore.of(pool)).build()) {
+            fanout.inTransaction(
+                    tx -> fanout.append(tx, Append.to("asset", "a9").eventJson("asset.viewed", "{}")));
             FutureTask<Void> writer = new FutureTask<>(() -> {
                 for (int i = 0; writing.get(); i++) {
                     Append append = saved("a" + (100 + i % 200), i);
@@ -90,10 +102,14 @@ class ContentAuditTest {
                 Audits audits = operator.audits();
 
                 Summary found = after(audits, audits.run(CHILD));
-                assertThat(List.of(found.missing(), found.different(), found.excess())).containsExactly(1L, 1L, 2L);
+                assertThat(List.of(found.missing(), found.different(), found.excess()))
+                        .containsExactly(1L, 1L, 2L);
                 assertThat(found.lastPass().orElseThrow().checked()).isEqualTo(302);
                 assertThat(audits.findings(CHILD, 10))
-                        .extracting(Finding::kind, one -> one.entity().map(EntityRef::id).orElse(""), Finding::fields)
+                        .extracting(
+                                Finding::kind,
+                                one -> one.entity().map(EntityRef::id).orElse(""),
+                                Finding::fields)
                         .containsExactlyInAnyOrder(
                                 tuple(Kind.MISSING, "a1", List.of()),
                                 tuple(Kind.DIFFERENT, "a2", List.of("$.price")),
@@ -101,13 +117,16 @@ class ContentAuditTest {
                                 tuple(Kind.EXCESS, "", List.of()));
 
                 assertThat(after(audits, audits.repair(CHILD, 3)).repaired()).isZero();
-                assertThat(operator.status().problems()).extracting(Problem::kind).contains("audit_findings", "audit_repair_refused");
+                assertThat(operator.status().problems())
+                        .extracting(Problem::kind)
+                        .contains("audit_findings", "audit_repair_refused");
 
                 Summary repaired = after(audits, audits.repair(CHILD, 4));
                 assertThat(repaired.repaired()).isEqualTo(4);
                 assertThat(repaired.findings()).isZero();
                 assertThat(repaired.repairRefusal()).isEmpty();
-                assertThat(store.values).containsEntry("a2", new AuditedMap.Value(1, "{\"name\": \"n\", \"price\": 1}"));
+                assertThat(store.values)
+                        .containsEntry("a2", new AuditedMap.Value(1, "{\"name\": \"n\", \"price\": 1}"));
             } finally {
                 writing.set(false);
                 writer.get();
@@ -116,9 +135,11 @@ class ContentAuditTest {
     }
 
     @Test
-    void findings_outlive_the_nodes_until_their_entity_is_erased_or_the_audit_is_removed(TestDatabase database) throws Exception {
+    void findings_outlive_the_nodes_until_their_entity_is_erased_or_the_audit_is_removed(TestDatabase database)
+            throws Exception {
         try (var pool = database.pool(6);
-                Fanout<Connection> operator = Fanout.builder(PostgresStore.of(pool)).build()) {
+                Fanout<Connection> operator =
+                        Fanout.builder(PostgresStore.of(pool)).build()) {
             try (Fanout<Connection> fanout = start(pool)) {
                 store.edit("a1", "{}");
                 store.edit("a2", "{}");
@@ -127,9 +148,13 @@ class ContentAuditTest {
             operator.erase(EntityRef.of("asset", "a1"));
             database.execute("update fanout.audit_run set seen_at = seen_at - interval '61 seconds', max_age = '0'");
 
-            assertThat(database.column("select entity_id || fields::text from fanout.audit_findings")).containsExactly("a2{$.name,$.price}");
-            assertThat(database.text("select state || overdue from fanout.audit_status")).isEqualTo("stoppedtrue");
-            assertThat(operator.status().problems()).extracting(Problem::kind).containsExactly("audit_findings", "audit_stopped");
+            assertThat(database.column("select entity_id || fields::text from fanout.audit_findings"))
+                    .containsExactly("a2{$.name,$.price}");
+            assertThat(database.text("select state || overdue from fanout.audit_status"))
+                    .isEqualTo("stoppedtrue");
+            assertThat(operator.status().problems())
+                    .extracting(Problem::kind)
+                    .containsExactly("audit_findings", "audit_stopped");
 
             assertThat(operator.audits().remove(CHILD)).isTrue();
             assertThat(operator.status().problems()).isEmpty();
