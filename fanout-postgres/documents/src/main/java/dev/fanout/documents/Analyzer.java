@@ -60,6 +60,15 @@ final class Analyzer {
         }
     }
 
+    /** Checks only the columns of the view or query, which is all that reading documents needs. */
+    Plan.Source source() throws SQLException {
+        if (definition.view == null) {
+            return source(Sql.subquery(Sql.withoutParameters(Objects.requireNonNull(definition.query))));
+        }
+        subject = "view " + oneLine(definition.view);
+        return source(relation("view", definition.view).qualified());
+    }
+
     private Plan plan() throws SQLException {
         Plan.Source source;
         List<Read> reads;

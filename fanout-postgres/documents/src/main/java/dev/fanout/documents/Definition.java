@@ -99,10 +99,14 @@ final class Definition {
         return children;
     }
 
-    void requireComplete() {
+    void requireSource() {
         if (view == null && query == null) {
             throw refused("there is nothing to load; call view(..), query(..) or loader(..)");
         }
+    }
+
+    void requireComplete() {
+        requireSource();
         if (tables.isEmpty() && events.isEmpty()) {
             throw refused("nothing notices changes; call table(..) or events(..)");
         }

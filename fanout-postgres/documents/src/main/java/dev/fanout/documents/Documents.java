@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents;
 
+import dev.fanout.AuditSource;
 import dev.fanout.Event;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.FanoutException;
@@ -358,6 +359,20 @@ public final class Documents {
     }
 
     /**
+     * Returns the documents as the expected values of an {@linkplain FanoutBuilder#audit audit in shadow mode}. That needs
+     * only the view, query or loader: no watched table, no trigger and no stream. The children of {@linkplain #declare
+     * declared} documents do not need this, because the tables are their audits' default source.
+     *
+     * @param dataSource the primary of the database with the tables
+     * @return the source. It encodes a loader's objects with the default codec; return JSON text to use another
+     * @throws StartRefusedException if there is no view, query or loader
+     */
+    public AuditSource auditSource(DataSource dataSource) {
+        definition.requireSource();
+        return new ShadowSource(definition, Objects.requireNonNull(dataSource, "dataSource"));
+    }
+
+    /**
      * Declares the stream of documents, and the streams and children that maintain it. Their names start with {@code
      * <name>.}. Call {@link DocumentStream#open} once the engine is built.
      *
@@ -372,6 +387,7 @@ public final class Documents {
         UnaryOperator<StreamSpec> temporary =
                 s -> s.retention(CHANGES_RETENTION).history(HistoryPolicy.window(CHANGES_RETENTION));
         builder.stream(name(), s -> definition.stream.apply(s.entities(name()).history(HistoryPolicy.latest())));
+        builder.auditSource(name(), new DocumentSource(context));
         builder.stream(definition.changesStream(), temporary);
         builder.stream(definition.refreshesStream(), temporary);
         builder.child(

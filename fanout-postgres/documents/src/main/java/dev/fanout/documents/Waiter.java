@@ -56,11 +56,16 @@ final class Waiter {
     /** The children from the stream of documents down to the awaited one. */
     private final List<String> path = new ArrayList<>();
 
-    Waiter(Context context, String child, Duration timeout) {
+    /** Creates a waiter for {@link #awaitResolved()} alone. */
+    Waiter(Context context, Duration timeout) {
         this.deadline = System.nanoTime() + Math.min(TimeUnit.NANOSECONDS.convert(timeout), Long.MAX_VALUE / 2);
         this.context = context;
         this.fanout = context.fanout();
         this.topology = fanout.inspect().topology();
+    }
+
+    Waiter(Context context, String child, Duration timeout) {
+        this(context, timeout);
         Optional<Inspector.Child> step = topology.children().stream()
                 .filter(each -> each.stored().name().equals(child))
                 .findFirst();
@@ -163,7 +168,8 @@ final class Waiter {
         });
     }
 
-    private boolean awaitResolved() {
+    /** Waits until the changes that are committed now have become documents or refreshes. */
+    boolean awaitResolved() {
         Definition definition = context.definition();
         if (!awaitBarrier()) {
             return false;

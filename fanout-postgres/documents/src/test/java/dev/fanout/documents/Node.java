@@ -4,6 +4,8 @@ package dev.fanout.documents;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Applied;
+import dev.fanout.Audit;
+import dev.fanout.ChildSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
@@ -37,9 +39,21 @@ final class Node implements AutoCloseable {
     }
 
     Node(DataSource dataSource, Documents definition, UnaryOperator<FanoutBuilder<Connection>> more) {
+        this(dataSource, definition, more, UnaryOperator.identity());
+    }
+
+    Node(DataSource dataSource, Documents definition, Audit audit) {
+        this(dataSource, definition, UnaryOperator.identity(), child -> child.audit(audit));
+    }
+
+    Node(
+            DataSource dataSource,
+            Documents definition,
+            UnaryOperator<FanoutBuilder<Connection>> more,
+            UnaryOperator<ChildSpec<Connection>> store) {
         FanoutBuilder<Connection> builder = more.apply(Fanout.builder(PostgresStore.of(dataSource)));
         documents = definition.declare(builder);
-        fanout = builder.child("store", c -> c.of(definition.name()).transactional(new Store()))
+        fanout = builder.child("store", c -> store.apply(c.of(definition.name()).transactional(new Store())))
                 .build();
         try {
             documents.open(fanout);
