@@ -721,6 +721,8 @@
                   <!-- Annotation elements with a default, which japicmp takes for abstract methods. Remove with the next baseline. -->
                   <exclude>dev.fanout.spring.boot.FanoutConsumer#retrySchedule()</exclude>
                   <exclude>dev.fanout.spring.boot.FanoutProjection#retrySchedule()</exclude>
+                  <exclude>dev.fanout.spring.boot.FanoutProjection#audit()</exclude>
+                  <exclude>dev.fanout.spring.boot.FanoutProjection#auditBean()</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>

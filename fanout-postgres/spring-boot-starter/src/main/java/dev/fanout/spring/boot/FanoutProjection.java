@@ -128,4 +128,23 @@ public @interface FanoutProjection {
      * @return true to start at the oldest retained record
      */
     boolean fromBeginning() default false;
+
+    /**
+     * Whether to compare the store's content continuously with the expected values. The properties {@code
+     * fanout.audits.<name>.*} set the budget and the repair, and also turn the audit on or off. Without an {@link #auditBean()},
+     * the bean must implement {@link dev.fanout.AuditedStore}, as the OpenSearch and Redis sinks do.
+     *
+     * @return true to audit the store
+     * @see dev.fanout.ChildSpec#audit()
+     */
+    boolean audit() default false;
+
+    /**
+     * An {@link dev.fanout.Audit} bean with the audit's source, store or settings. Naming one turns the audit on. That bean is
+     * created before the engine, so it must not depend on the engine. An {@code Audit} bean that no projection names is an audit
+     * in shadow mode.
+     *
+     * @return the bean's name, or empty for none
+     */
+    String auditBean() default "";
 }

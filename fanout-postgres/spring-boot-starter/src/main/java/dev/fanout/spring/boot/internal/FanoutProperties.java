@@ -19,6 +19,7 @@ import org.springframework.util.unit.DataSize;
  * @param appendOnly Whether this process only appends. It then runs no relay, projection or annotated queue consumer.
  * @param streams Streams by name. Each has entities, partitions, partitioner, lane and retention.
  * @param documents Document definitions by name. Each has a view or a query, and tables. Requires fanout-documents.
+ * @param audits Audits by the name of a projection or of an Audit bean. Any of its properties turns a projection's audit on.
  * @param schema Database schema that holds fanout's tables.
  * @param migration Whether to migrate fanout's schema at startup or only validate it.
  * @param nodeName Name of this node in logs and views. Random by default.
@@ -56,6 +57,7 @@ public record FanoutProperties(
         @DefaultValue("false") boolean appendOnly,
         @DefaultValue Map<String, Stream> streams,
         @DefaultValue Map<String, Document> documents,
+        @DefaultValue Map<String, Audit> audits,
         @DefaultValue("fanout") String schema,
         @DefaultValue("migrate") MigrationMode migration,
         @Nullable String nodeName,
@@ -146,6 +148,24 @@ public record FanoutProperties(
             @DefaultValue List<String> key,
             @Nullable String lookup,
             @DefaultValue List<String> columns) {}
+
+    /**
+     * An audit. A property that is not set keeps the value of the Audit bean, or else the default.
+     *
+     * @param enabled Whether the audit runs.
+     * @param rowsPerSecond Number of entries to check per second. By default 1000.
+     * @param interval Time from the end of a pass to the start of the next. By default 10 minutes.
+     * @param grace Time for which a difference must last after the projection has caught up. By default 5 seconds.
+     * @param overdueAfter Time after the interval by which the next pass must be complete. By default one day.
+     * @param repairUpTo Maximum number of entries to repair per pass. By default 0, which only reports.
+     */
+    public record Audit(
+            @DefaultValue("true") boolean enabled,
+            @Nullable Integer rowsPerSecond,
+            @Nullable Duration interval,
+            @Nullable Duration grace,
+            @Nullable Duration overdueAfter,
+            @Nullable Integer repairUpTo) {}
 
     /**
      * Thresholds that classify a lag.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal;
 
+import dev.fanout.Audit;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.LagLimits;
@@ -50,6 +51,25 @@ public final class PropertyMapping {
             StreamSpec spec = stream(name, stream);
             builder.stream(name, unused -> spec);
         });
+    }
+
+    /**
+     * Configures an audit.
+     *
+     * @param name the audit's name
+     * @param from its properties
+     * @param audit the settings that apply where no property is set
+     * @return the settings
+     */
+    public static Audit audit(String name, FanoutProperties.Audit from, Audit audit) {
+        String key = "audits." + name;
+        return new Target<>(audit)
+                .set(key + ".rows-per-second", from.rowsPerSecond(), Audit::rowsPerSecond)
+                .set(key + ".interval", from.interval(), Audit::interval)
+                .set(key + ".grace", from.grace(), Audit::grace)
+                .set(key + ".overdue-after", from.overdueAfter(), Audit::overdueAfter)
+                .set(key + ".repair-up-to", from.repairUpTo(), Audit::repairUpTo)
+                .get();
     }
 
     static Settings settings(FanoutProperties from) {

@@ -30,6 +30,8 @@ public final class UnknownProperties {
     private static final String DOCUMENTS_HINT = " (a definition has " + keys(FanoutProperties.Document.class)
             + ", each element of the list of tables has " + keys(FanoutProperties.Table.class)
             + ", and a name with a dot needs brackets)";
+    private static final String AUDIT_HINT =
+            " (an audit has " + keys(FanoutProperties.Audit.class) + ", and a name with a dot needs brackets)";
 
     private UnknownProperties() {}
 
@@ -52,6 +54,7 @@ public final class UnknownProperties {
         if (!unknown.isEmpty()) {
             throw new StartRefusedException("unknown properties " + unknown + ": correct or remove them"
                     + (unknown.stream().anyMatch(key -> key.startsWith("fanout.streams")) ? STREAM_HINT : "")
+                    + (unknown.stream().anyMatch(key -> key.startsWith("fanout.audits")) ? AUDIT_HINT : "")
                     + (unknown.stream().anyMatch(key -> key.startsWith("fanout.documents")) ? DOCUMENTS_HINT : ""));
         }
     }
@@ -67,6 +70,7 @@ public final class UnknownProperties {
                 isInTable(name)
                         ? matches(name, 5, FanoutProperties.Table.class)
                         : matches(name, 3, FanoutProperties.Document.class);
+            case "audits" -> matches(name, 3, FanoutProperties.Audit.class);
             case "lag" -> matches(name, 2, FanoutProperties.Lag.class);
             default -> matches(name, 1, FanoutProperties.class);
         };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
+import dev.fanout.Audit;
 import dev.fanout.ChildSpec;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
@@ -20,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.PropertyResolver;
@@ -35,6 +37,7 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
     private final List<ProjectionDefinition> projections = new ArrayList<>();
     private final List<ConsumerDefinition> consumers = new ArrayList<>();
     private final IgnoredTenants ignoredTenants = new IgnoredTenants(consumers);
+    private @Nullable AuditDefinitions audits;
     private boolean declared;
 
     /**
@@ -80,7 +83,10 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
     @Override
     public void customize(FanoutBuilder<Connection> builder) {
         Map<String, HandlerBean> owners = new HashMap<>();
-        projections.forEach(projection -> declare(builder, projection.bean(), projection.child(), owners));
+        AuditDefinitions definitions = new AuditDefinitions(factory);
+        projections.forEach(projection -> declare(builder, projection.bean(), definitions.child(projection), owners));
+        definitions.declareShadows(builder);
+        audits = definitions;
         Set<String> queues = new HashSet<>();
         for (ConsumerDefinition consumer : consumers) {
             if (consumer.queue().stream() != null && queues.add(consumer.queue().name())) {
@@ -112,7 +118,8 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
 
     @Override
     public void afterSingletonsInstantiated() {
-        HandlerBean.all(factory, properties).forEach(HandlerRegistry::checkNoStrayHandler);
+        List<HandlerBean> beans = HandlerBean.all(factory, properties);
+        beans.forEach(HandlerRegistry::checkNoStrayHandler);
         projections.forEach(projection -> requireDeclared(projection.bean()));
         projections.stream()
                 .filter(projection -> projection.child().kind() == ChildSpec.Kind.TRANSACTIONAL)
@@ -121,6 +128,10 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
                 .filter(consumer -> consumer.queue().stream() != null)
                 .forEach(consumer -> requireDeclared(consumer.bean()));
         projections.forEach(projection -> projection.projection().target());
+        beans.stream().filter(bean -> bean.type() == Audit.class).forEach(this::requireDeclared);
+        if (audits != null) {
+            audits.checkStores();
+        }
     }
 
     private void requireDeclared(HandlerBean bean) {

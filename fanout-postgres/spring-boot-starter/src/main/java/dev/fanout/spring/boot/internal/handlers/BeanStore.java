@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.Audit;
+import dev.fanout.AuditedStore;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The audited store that the engine holds in place of a projection's bean. It obtains the bean on first use. */
+record BeanStore(ProjectionDefinition definition) implements AuditedStore {
+
+    AuditedStore store() {
+        if (definition.projection().target().instance() instanceof AuditedStore store) {
+            return store;
+        }
+        throw definition
+                .bean()
+                .refused(
+                        "the audit cannot read its store; implement AuditedStore, or set auditBean to an Audit bean with a"
+                                + " store, such as AuditQuery.table(..).store()");
+    }
+
+    @Override
+    public List<Entry> read(List<Key> keys) throws Exception {
+        return store().read(keys);
+    }
+
+    @Override
+    public Audit.Page<Key> keys(@Nullable String position, int limit) throws Exception {
+        return store().keys(position, limit);
+    }
+
+    @Override
+    public String key(EntityRef entity) {
+        return store().key(entity);
+    }
+
+    @Override
+    public @Nullable String content(Event event) throws Exception {
+        return store().content(event);
+    }
+
+    @Override
+    public boolean isExpired(Entry entry) {
+        return store().isExpired(entry);
+    }
+
+    @Override
+    public AuditedStore generation(int generation) throws Exception {
+        return store().generation(generation);
+    }
+
+    @Override
+    public boolean canRepair() {
+        return store().canRepair();
+    }
+
+    @Override
+    public boolean repair(Repair repair) throws Exception {
+        return store().repair(repair);
+    }
+}
