@@ -29,6 +29,8 @@ final class DocumentSource implements AuditSource {
     /** The {@link System#nanoTime()} before which all committed changes are known to be resolved. */
     private volatile @Nullable Long resolvedUpTo;
 
+    private volatile long nextBarrierAt = System.nanoTime();
+
     DocumentSource(Context context) {
         this.context = context;
     }
@@ -104,6 +106,9 @@ final class DocumentSource implements AuditSource {
             return true;
         }
         // While the resolver is paused or far behind, each barrier would only add to its backlog.
+        if (start - nextBarrierAt < 0) {
+            return false;
+        }
         DocumentStream.State state = new DocumentStream(context).state();
         if (state.changes() > 0 && state.late().compareTo(LONGEST_WAIT) > 0) {
             return false;
@@ -111,6 +116,8 @@ final class DocumentSource implements AuditSource {
         boolean resolved = new Waiter(context, LONGEST_WAIT).awaitResolved();
         if (resolved) {
             resolvedUpTo = start;
+        } else {
+            nextBarrierAt = System.nanoTime() + LONGEST_WAIT.toNanos();
         }
         return resolved;
     }
