@@ -6,6 +6,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -43,7 +44,8 @@ import org.slf4j.LoggerFactory;
  * partitions moves at least half of all keys, so a small sample is enough. Without the rights to do this, or with a
  * custom partitioner, the monitor reports only an increase that this process has seen.
  *
- * <p>It also reports a compacted topic in which a custom key stands for several entities.
+ * <p>It also reports a compacted topic in which a custom key stands for several entities, or in which a sampled
+ * record has another key than its entity has now.
  */
 final class CompactionMonitor {
 
@@ -58,6 +60,9 @@ final class CompactionMonitor {
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
 
     private final Map<String, Object> settings;
+    private final RecordLayout layout;
+    private final Map<String, Set<String>> writtenTypes = new ConcurrentHashMap<>();
+    private final Map<String, Problem> changedKeys = new ConcurrentHashMap<>();
     private final Map<String, Integer> partitionCounts = new ConcurrentHashMap<>();
     private final Set<String> grown = ConcurrentHashMap.newKeySet();
     private final Set<String> watched = ConcurrentHashMap.newKeySet();
@@ -71,8 +76,9 @@ final class CompactionMonitor {
     private @Nullable Thread thread;
     private volatile boolean closed;
 
-    CompactionMonitor(Map<String, Object> producerSettings) {
+    CompactionMonitor(Map<String, Object> producerSettings, RecordLayout layout) {
         settings = producerSettings;
+        this.layout = layout;
     }
 
     /** Records the number of partitions that the producer uses, and checks the topic in the background if it is new. */
@@ -103,6 +109,19 @@ final class CompactionMonitor {
         }
     }
 
+    /** Records an entity type that the sink writes. Records of other types may come from a sink with other keys. */
+    void observeType(String topic, String type) {
+        Set<String> types = writtenTypes.computeIfAbsent(topic, unused -> ConcurrentHashMap.newKeySet());
+        if (types.add(type) && watched.contains(topic)) {
+            due.add(topic);
+            wake();
+        }
+    }
+
+    void watchWrittenTopics() {
+        writtenTypes.keySet().forEach(this::watch);
+    }
+
     /** Records a custom key. If another entity has it too, checks in the background whether the topic is compacted. */
     void observeKey(String topic, byte[] key, EntityRef entity) {
         if (!withSharedKeys.contains(topic) && recentKeys.isShared(topic, key, entity) && withSharedKeys.add(topic)) {
@@ -113,7 +132,8 @@ final class CompactionMonitor {
     }
 
     List<Problem> problems() {
-        return Stream.concat(problems.values().stream(), keyProblems.values().stream())
+        return Stream.of(problems, keyProblems, changedKeys)
+                .flatMap(byTopic -> byTopic.values().stream())
                 .toList();
     }
 
@@ -173,6 +193,7 @@ final class CompactionMonitor {
                         // The next write to a topic of this name starts a new check.
                         partitionCounts.remove(topic);
                         problems.remove(topic);
+                        changedKeys.remove(topic);
                     } else {
                         due.add(topic);
                         LOG.debug("Cannot check the topic {} for added partitions yet", topic, e);
@@ -203,6 +224,7 @@ final class CompactionMonitor {
                     .get(TopicConfig.CLEANUP_POLICY_CONFIG);
             if (policy == null || !String.valueOf(policy.value()).contains(TopicConfig.CLEANUP_POLICY_COMPACT)) {
                 keyProblems.remove(topic);
+                changedKeys.remove(topic);
                 return null;
             }
             reportSharedKeys(topic, Severity.ERROR, "");
@@ -232,17 +254,25 @@ final class CompactionMonitor {
     }
 
     private boolean isAffected(String topic) {
-        if (settings.get(ProducerConfig.PARTITIONER_CLASS_CONFIG) != null) {
-            return grown.contains(topic);
-        }
         try (Consumer<byte[], byte[]> consumer = new KafkaConsumer<>(ConnectionSettings.consumer(settings, false))) {
-            return hasMovedKey(consumer, topic);
+            Sample sample = sample(consumer, topic);
+            if (sample.rekeyed()) {
+                changedKeys.put(topic, keyChanged(topic));
+            } else {
+                changedKeys.remove(topic);
+            }
+            return settings.get(ProducerConfig.PARTITIONER_CLASS_CONFIG) == null
+                    ? sample.moved()
+                    : grown.contains(topic);
         } catch (AuthorizationException denied) {
             return grown.contains(topic);
         }
     }
 
-    private static boolean hasMovedKey(Consumer<byte[], byte[]> consumer, String topic) {
+    /** Whether a sampled payload is in another partition than its key, or has another key than its entity. */
+    private record Sample(boolean moved, boolean rekeyed) {}
+
+    private Sample sample(Consumer<byte[], byte[]> consumer, String topic) {
         List<TopicPartition> partitions = consumer.partitionsFor(topic).stream()
                 .map(partition -> new TopicPartition(topic, partition.partition()))
                 .toList();
@@ -250,6 +280,7 @@ final class CompactionMonitor {
         Map<TopicPartition, Long> unread = new HashMap<>(consumer.endOffsets(partitions));
         int[] sampled = new int[partitions.size()];
         Set<Map.Entry<Integer, ByteBuffer>> moved = new HashSet<>();
+        Set<Map.Entry<Integer, ByteBuffer>> rekeyed = new HashSet<>();
         long deadline = System.nanoTime() + SAMPLE_TIMEOUT.toNanos();
         while (!unread.isEmpty()) {
             if (System.nanoTime() - deadline > 0) {
@@ -257,13 +288,20 @@ final class CompactionMonitor {
             }
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(100))) {
                 sampled[record.partition()]++;
+                if (record.key() == null) {
+                    continue;
+                }
+                Map.Entry<Integer, ByteBuffer> key = Map.entry(record.partition(), ByteBuffer.wrap(record.key()));
+                if (record.value() == null) {
+                    moved.remove(key);
+                    rekeyed.remove(key);
+                    continue;
+                }
                 if (isMisplaced(record, partitions.size())) {
-                    Map.Entry<Integer, ByteBuffer> key = Map.entry(record.partition(), ByteBuffer.wrap(record.key()));
-                    if (record.value() == null) {
-                        moved.remove(key);
-                    } else {
-                        moved.add(key);
-                    }
+                    moved.add(key);
+                }
+                if (hasEarlierKey(record)) {
+                    rekeyed.add(key);
                 }
             }
             unread.entrySet()
@@ -273,13 +311,23 @@ final class CompactionMonitor {
                     .filter(partition -> !unread.containsKey(partition))
                     .toList());
         }
-        return !moved.isEmpty();
+        return new Sample(!moved.isEmpty(), !rekeyed.isEmpty());
+    }
+
+    private boolean hasEarlierKey(ConsumerRecord<byte[], byte[]> record) {
+        try {
+            EntityRef entity = KafkaRecords.entity(record.headers());
+            return writtenTypes.getOrDefault(record.topic(), Set.of()).contains(entity.type())
+                    && !Arrays.equals(record.key(), layout.key(record.topic(), entity));
+        } catch (RuntimeException noKey) {
+            // The record is from an unrelated producer, or the key function fails, which a delivery reports.
+            return false;
+        }
     }
 
     /** Ignores the records of unrelated producers, which may use another hash. */
     private static boolean isMisplaced(ConsumerRecord<byte[], byte[]> record, int partitions) {
-        return record.key() != null
-                && (record.headers().lastHeader(HeaderNames.GATE_VERSION) != null
+        return (record.headers().lastHeader(HeaderNames.GATE_VERSION) != null
                         || KafkaRecords.isFromDebezium(record.headers()))
                 && Utils.toPositive(Utils.murmur2(record.key())) % partitions != record.partition();
     }
@@ -292,6 +340,17 @@ final class CompactionMonitor {
                 "Keys of the compacted Kafka topic " + topic + " have moved, because partitions were added. The old"
                         + " partitions keep the payloads of deleted and erased entities.",
                 REMEDY);
+    }
+
+    private static Problem keyChanged(String topic) {
+        return new Problem(
+                "kafka_key_changed",
+                topic,
+                Severity.ERROR,
+                "The compacted Kafka topic " + topic
+                        + " holds records under keys that the sink no longer uses. Updates,"
+                        + " deletes and erasures do not replace them.",
+                "Publish to a new topic, rebuild the child, move the consumers, and delete this topic.");
     }
 
     private static Problem suspected(String topic) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.kafka;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
@@ -14,6 +16,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -76,6 +81,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
     private final Function<Map<String, Object>, Producer<byte[], byte[]>> producers;
     private final TopicProbe probe;
     private final CompactionMonitor compaction;
+    private final @Nullable Function<? super EntityRef, ?> keyFunction;
 
     private @Nullable OrderedProducer producer;
     private boolean closed;
@@ -92,7 +98,8 @@ public final class KafkaSink implements Projection, AutoCloseable {
         this.producers = producers;
         Map<String, Object> probeSettings = ConnectionSettings.consumer(settings, true);
         this.probe = new TopicProbe(() -> consumers.apply(probeSettings), TOPIC_GRACE);
-        this.compaction = new CompactionMonitor(settings);
+        this.compaction = new CompactionMonitor(settings, layout);
+        this.keyFunction = builder.keyFunction;
     }
 
     /**
@@ -130,19 +137,48 @@ public final class KafkaSink implements Projection, AutoCloseable {
     public void reset() {}
 
     /**
+     * Returns a hash of the topics and of the key of the entity {@code sample/1}. If either changes, new records and
+     * tombstones no longer follow an entity's earlier records, and the child needs a rebuild. Does not contact Kafka.
+     *
+     * @return the id
+     */
+    @Override
+    public Optional<String> storeId() {
+        String addresses = new TreeSet<>(topics()) + sampleKey();
+        return Optional.of(UUID.nameUUIDFromBytes(addresses.getBytes(UTF_8)).toString());
+    }
+
+    /** Does not call the serializer, which may need a schema registry. Other types may print differently in each process. */
+    private String sampleKey() {
+        if (keyFunction == null) {
+            return new String(layout.sample().key(), UTF_8);
+        }
+        try {
+            Object key = keyFunction.apply(RecordLayout.SAMPLE);
+            return key instanceof String || key instanceof Number || key instanceof UUID ? key.toString() : "";
+        } catch (RuntimeException unsuitableSample) {
+            return ""; // The function may accept only the application's own entities.
+        }
+    }
+
+    private List<String> topics() {
+        TopicChoice choice = layout.topicChoice();
+        return choice == null ? List.of(layout.topic()) : choice.topics();
+    }
+
+    /**
      * Returns the faults that do not stop delivery: one problem of the kind {@code kafka_partitions_added} for each
      * compacted topic whose keys have moved to other partitions. The sink checks a topic in the background, every
      * ten minutes and when the number of partitions changes. With placeholders, it starts at the topic's first write.
      * A compacted topic in which a {@linkplain Builder#key(Function) custom key} is shared has the problem {@code
-     * kafka_key_shared}.
+     * kafka_key_shared}, and one that holds records under an earlier key has {@code kafka_key_changed}.
      *
      * @return the problems, with the topic as their subject
      */
     @Override
     public List<Status.Problem> storeProblems() {
-        TopicChoice choice = layout.topicChoice();
-        (choice == null ? List.of(layout.topic()) : choice.topics())
-                .stream().filter(RecordLayout::isValidTopic).forEach(compaction::watch);
+        topics().stream().filter(RecordLayout::isValidTopic).forEach(compaction::watch);
+        compaction.watchWrittenTopics();
         return compaction.problems();
     }
 
@@ -189,6 +225,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
         private @Nullable String typeHeader;
         private @Nullable TopicChoice topicChoice;
         private @Nullable BiFunction<String, EntityRef, byte[]> customKey;
+        private @Nullable Function<? super EntityRef, ?> keyFunction;
         private @Nullable ValueFormat<?> valueFormat;
 
         private Builder(Map<String, ?> settings, String topic) {
@@ -250,6 +287,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
         public <K> Builder key(Function<? super EntityRef, ? extends K> function, Serializer<K> serializer) {
             Objects.requireNonNull(function, "function");
             Objects.requireNonNull(serializer, "serializer");
+            keyFunction = function;
             customKey = (name, entity) -> {
                 K key = function.apply(entity);
                 byte[] bytes = key == null ? null : serializer.serialize(name, key);

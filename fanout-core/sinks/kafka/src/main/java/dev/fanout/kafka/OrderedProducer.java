@@ -152,6 +152,7 @@ final class OrderedProducer {
                         return sends;
                     }
                 }
+                compaction.observeType(record.topic(), event.entity().type());
                 if (layout.customKey() != null) {
                     compaction.observeKey(record.topic(), record.key(), event.entity());
                 }

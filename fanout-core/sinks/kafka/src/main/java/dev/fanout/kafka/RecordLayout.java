@@ -44,6 +44,8 @@ record RecordLayout(
     private static final int MAX_TOPIC_LENGTH = 249;
     private static final List<String> TRACE_HEADERS = List.of("traceparent", "tracestate");
 
+    static final EntityRef SAMPLE = EntityRef.of("sample", "1");
+
     static final String TOPIC_RULE = "a topic's name has 1 to 249 ASCII letters, digits, '.', '_' or '-'";
 
     static String topicOf(String template, EntityRef entity) {
@@ -105,7 +107,7 @@ record RecordLayout(
 
     /** Leaves the timestamp to the producer: with the event's time, retention could delete a replay at once. */
     private ProducerRecord<byte[], byte[]> encode(Event event, String name, boolean withPayload) {
-        byte[] key = customKey == null ? key(event.entity()) : customKey.apply(name, event.entity());
+        byte[] key = key(name, event.entity());
         if (valueFormat == null) {
             byte[] value = value(event, withPayload ? event.payload().json() : "null");
             return new ProducerRecord<>(name, null, key, value, headers(event, value != null));
@@ -122,8 +124,12 @@ record RecordLayout(
 
     /** Returns a record with the topic and key of an arbitrary entity. */
     ProducerRecord<byte[], byte[]> sample() {
-        EntityRef entity = EntityRef.of("sample", "1");
-        return new ProducerRecord<>(topicOf(topic, entity), key(entity), new byte[0]);
+        return new ProducerRecord<>(topicOf(topic, SAMPLE), key(SAMPLE), new byte[0]);
+    }
+
+    /** Returns the key of an entity's records in a topic. */
+    byte[] key(String name, EntityRef entity) {
+        return customKey == null ? key(entity) : customKey.apply(name, entity);
     }
 
     private byte[] key(EntityRef entity) {

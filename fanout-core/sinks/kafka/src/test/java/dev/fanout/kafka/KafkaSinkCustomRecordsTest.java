@@ -114,6 +114,45 @@ class KafkaSinkCustomRecordsTest {
     }
 
     @Test
+    void a_changed_key_in_a_compacted_topic_is_reported() throws Exception {
+        String topic = broker.createTopic("compacted-" + UUID.randomUUID(), 1, Map.of("cleanup.policy", "compact"));
+        try (KafkaSink before = builder(topic).key(EntityRef::id).build();
+                KafkaSink after = builder(topic)
+                        .key(entity -> (entity.type().equals("order") ? "o-" : "") + entity.id())
+                        .build()) {
+            applyAll(before, Events.of(ORDER, 1, "set", 1));
+            applyAll(after, Events.tombstone(ORDER, 2));
+            await().atMost(Duration.ofMinutes(2))
+                    .untilAsserted(() -> assertThat(after.storeProblems())
+                            .map(Status.Problem::kind)
+                            .containsExactly("kafka_key_changed"));
+        }
+    }
+
+    @Test
+    void the_store_id_changes_with_the_key_and_the_topics() {
+        assertThat(List.of(
+                        storeId(builder("a")),
+                        storeId(builder("b")),
+                        storeId(builder("a").topics(Event::type, "b")),
+                        storeId(builder("a").key(EntityRef::id)),
+                        storeId(builder("a").key(entity -> "o-" + entity.id())),
+                        storeId(builder("a").debezium(KafkaSink.Encoding.JSON_STRING, KafkaSink.Encoding.PLAIN))))
+                .doesNotHaveDuplicates();
+        assertThat(storeId(builder("a").topics(Event::type, "b", "c").typeHeader("type")))
+                .isEqualTo(storeId(builder("a").topics(Event::type, "c", "b")));
+        assertThat(storeId(
+                        builder("a").key(entity -> UUID.fromString(entity.id()).toString())))
+                .isNotEqualTo(storeId(builder("a")));
+    }
+
+    private static String storeId(KafkaSink.Builder builder) {
+        try (KafkaSink sink = builder.build()) {
+            return sink.storeId().orElseThrow();
+        }
+    }
+
+    @Test
     void contradictory_options_are_refused() {
         assertThatThrownBy(() -> builder("a").topics(Event::type)).hasMessageContaining("got no topic");
         assertThatThrownBy(() -> builder("a").topics(Event::type, "b c")).hasMessageContaining("invalid topic");
