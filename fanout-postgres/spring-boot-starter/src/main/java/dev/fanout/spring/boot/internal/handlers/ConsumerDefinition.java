@@ -4,6 +4,8 @@ package dev.fanout.spring.boot.internal.handlers;
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Fanout;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
@@ -169,15 +171,20 @@ record ConsumerDefinition(
     }
 
     /** Obtains and checks the bean. */
-    ConsumerSpec consumer(SkippedErasures erasures) {
+    ConsumerSpec consumer(Fanout<?> fanout, SkippedErasures erasures) {
         Object target = bean.instance();
         HandlerMethods invocable =
                 methods(bean, HandlerBean.targetClass(target)).invocableOn(bean, target, methods);
+        SkippedItems skipped = new SkippedItems(fanout, bean, queue.name());
         ConsumerSpec.Handler handler = target instanceof ConsumerSpec.Handler own
                 ? own
                 : item -> {
-                    erasures.check(item.event());
-                    return invocable.handle(target, item.event(), item);
+                    Event event = item.event();
+                    erasures.check(event);
+                    if (instance == null && !event.erased() && !invocable.handles(event.type())) {
+                        skipped.report(event);
+                    }
+                    return invocable.handle(target, event, item);
                 };
         ConsumerSpec consumer =
                 ConsumerSpec.of(handler).concurrency(concurrency).lease(lease);

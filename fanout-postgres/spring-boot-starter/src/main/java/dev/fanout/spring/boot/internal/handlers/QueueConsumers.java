@@ -75,7 +75,7 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
         for (ConsumerDefinition definition : definitions) {
             SkippedErasures reporter = definition.erasures();
             erasures.add(reporter);
-            subscriptions.add(new Subscription(definition, definition.consumer(reporter)));
+            subscriptions.add(new Subscription(definition, definition.consumer(fanout, reporter)));
         }
         SkippedErasures.start(fanout, erasures);
         ignoredTenants.reportTo(fanout);

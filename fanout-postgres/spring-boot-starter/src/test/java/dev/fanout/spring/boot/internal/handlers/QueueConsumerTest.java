@@ -115,7 +115,7 @@ class QueueConsumerTest {
     }
 
     @Test
-    void aConsumerOfAllInstancesSkipsTypesWithoutAHandler() {
+    void aConsumerOfAllInstancesReportsTheTypesThatItSkips() {
         runner(database.dataSource(), Reviews.class).run(context -> {
             Queue queue = engine(context).queue("reviews");
             assertThat(queue.instances(10)).isEmpty();
@@ -124,6 +124,11 @@ class QueueConsumerTest {
             await().untilAsserted(() ->
                     assertThat(context.getBean(Reviews.class).reviewers).containsExactlyInAnyOrder("ann", "bob"));
             assertThat(queue.dead("ann", 10)).isEmpty();
+            assertThat(engine(context).status().problems()).singleElement().satisfies(problem -> {
+                assertThat(problem.kind()).isEqualTo("items_skipped");
+                assertThat(problem.subject()).isEqualTo("reviews");
+                assertThat(problem.cause()).contains("[order.noted]");
+            });
         });
     }
 

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutException;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import java.time.Duration;
+import java.util.Set;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports the items that a consumer of all instances skips because it has no method for them. Such a consumer declares no
+ * filter, so the engine cannot tell whether another release handles them. Thread-safe.
+ */
+final class SkippedItems {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SkippedItems.class);
+    private static final int MAX_REPORTED_TYPES = 20;
+    private static final Duration VALIDITY = Duration.ofDays(1);
+    private static final Duration REPORT_INTERVAL = Duration.ofMinutes(1);
+    private static final String REMEDY =
+            "If the items were needed, add the method and enqueue their events again. Otherwise"
+                    + " narrow the instances' filters, or add an empty @OnEvent method for these types";
+
+    private final Fanout<?> fanout;
+    private final HandlerBean bean;
+    private final String queue;
+    private Set<String> types = Set.of();
+    private long reportedAt;
+
+    SkippedItems(Fanout<?> fanout, HandlerBean bean, String queue) {
+        this.fanout = fanout;
+        this.bean = bean;
+        this.queue = queue;
+    }
+
+    /** Reports an event before it is skipped. Throws if that fails, so that the item is delivered again. */
+    synchronized void report(Event event) {
+        boolean isNew = types.size() < MAX_REPORTED_TYPES && !types.contains(event.type());
+        long now = System.nanoTime();
+        if (!isNew && now - reportedAt < REPORT_INTERVAL.toNanos()) {
+            return;
+        }
+        Set<String> all = new TreeSet<>(types);
+        if (isNew) {
+            all.add(event.type());
+        }
+        String cause = bean + " skipped items of the types " + all + ", because it has no method for them";
+        fanout.report(new Problem("items_skipped", queue, Severity.WARNING, cause, REMEDY), VALIDITY);
+        types = all;
+        reportedAt = now;
+        if (isNew) {
+            LOG.warn("queue={} {}. {}", queue, FanoutException.oneLine(cause), REMEDY);
+        }
+    }
+}
