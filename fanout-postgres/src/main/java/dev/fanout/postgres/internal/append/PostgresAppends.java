@@ -37,12 +37,14 @@ public final class PostgresAppends implements Appends<Connection> {
     private final LayoutRegistry layoutRegistry;
     private final SingleEntityAppendCall single;
     private final AppendBatchCall batchCall;
+    private final DistinctBatchCall distinctCall;
 
     public PostgresAppends(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.layoutRegistry = new LayoutRegistry(storeContext.statements());
         this.single = new SingleEntityAppendCall(storeContext);
         this.batchCall = new AppendBatchCall(storeContext);
+        this.distinctCall = new DistinctBatchCall(storeContext);
     }
 
     @Override
@@ -51,6 +53,9 @@ public final class PostgresAppends implements Appends<Connection> {
         try {
             refuseUnlessWritable(tx);
             storeContext.databaseGuard().requireServed(tx);
+            if (DistinctBatchCall.supports(batch)) {
+                return distinctCall.run(tx, batch);
+            }
             boolean singleCall =
                     batch.size() == 1 && (batch.get(0).events().size() == 1 || !AppendBatchCall.isLarge(batch));
             List<Result> results = singleCall ? List.of(single.run(tx, batch.get(0))) : batchCall.run(tx, batch);

@@ -10,7 +10,6 @@
 --   append in locking order. If the last row's status is 'conflict' or 'regressed', nothing was written and the rows before
 --   it are void.
 -- Reads and writes: entity, event, outbox. Locks: the entities' rows by (tenant, type, id), until the transaction ends.
--- Why not one set-based statement: it would lock the entities that exist before those it creates, and two batches could
---   deadlock; one entity may occur many times.
+-- Why not one set-based statement, like append-distinct-batch.sql: an append may be refused, and one entity may occur many times.
 select nth, status, entity_no, first_version, stored_source_version, event_ids
   from ${schema}.append_batch(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)

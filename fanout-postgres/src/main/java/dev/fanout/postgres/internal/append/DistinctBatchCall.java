@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.append;
+
+import dev.fanout.EntityRef;
+import dev.fanout.postgres.internal.jdbc.HeaderJson;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Appends.EntityAppend;
+import dev.fanout.spi.Appends.NewEvent;
+import dev.fanout.spi.Appends.Result;
+import dev.fanout.spi.Appends.Route;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Appends one event to each of many distinct entities with a set-based statement. {@link AppendBatchCall} handles all
+ * other batches, at three or four statements per entity.
+ */
+final class DistinctBatchCall {
+
+    /** A smaller batch does not repay the statement's planning and set-up. */
+    private static final int MIN_SIZE = 16;
+
+    private final StoreContext storeContext;
+
+    DistinctBatchCall(StoreContext storeContext) {
+        this.storeContext = storeContext;
+    }
+
+    static boolean supports(List<EntityAppend> batch) {
+        if (batch.size() < MIN_SIZE) {
+            return false;
+        }
+        Set<EntityRef> entities = new HashSet<>();
+        for (EntityAppend append : batch) {
+            if (!FastPathAppendCall.supports(append, append.events().get(0).routes())
+                    || append.expecting().isPresent()
+                    || append.sourceVersion().isPresent()
+                    || !entities.add(append.entity())) {
+                return false;
+            }
+        }
+        return !AppendBatchCall.isLarge(batch);
+    }
+
+    List<Result> run(Connection tx, List<EntityAppend> batch) throws SQLException {
+        List<NewEvent> events =
+                batch.stream().map(append -> append.events().get(0)).toList();
+        List<Route> routes = events.stream().map(event -> event.routes().get(0)).toList();
+        try (PreparedStatement call =
+                tx.prepareStatement(storeContext.statements().get("append/append-distinct-batch"))) {
+            bindTexts(tx, call, 1, batch, append -> append.entity().tenant());
+            bindTexts(tx, call, 2, batch, append -> append.entity().type());
+            bindTexts(tx, call, 3, batch, append -> append.entity().id());
+            bindTexts(tx, call, 4, batch, SingleEntityAppendCall::state);
+            bindTexts(tx, call, 5, events, event -> event.id().toString());
+            bindTexts(tx, call, 6, events, NewEvent::type);
+            bindTexts(tx, call, 7, events, NewEvent::payload);
+            bindTexts(tx, call, 8, events, event -> HeaderJson.encode(event.headers()));
+            call.setArray(
+                    9,
+                    tx.createArrayOf(
+                            "boolean", events.stream().map(NewEvent::deleted).toArray(Boolean[]::new)));
+            call.setObject(10, routes.stream().mapToInt(Route::lane).toArray());
+            call.setObject(11, routes.stream().mapToInt(Route::stream).toArray());
+            call.setObject(12, routes.stream().mapToInt(OutboxPartition::of).toArray());
+            SingleEntityAppendCall.bindWakes(call, 13, storeContext, tx, routes);
+            try (ResultSet row = call.executeQuery()) {
+                row.next();
+                return Arrays.stream((Long[]) row.getArray(1).getArray())
+                        .<Result>map(Result.Written::new)
+                        .toList();
+            }
+        }
+    }
+
+    /** The driver sends a {@code String[]} in binary, so neither side escapes or parses the elements. */
+    private static <V> void bindTexts(
+            Connection tx, PreparedStatement call, int at, List<V> rows, Function<V, @Nullable String> column)
+            throws SQLException {
+        call.setArray(at, tx.createArrayOf("text", rows.stream().map(column).toArray(String[]::new)));
+    }
+}
