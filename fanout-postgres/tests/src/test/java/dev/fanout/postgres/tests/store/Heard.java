@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.fanout.spi.Wakes;
 import java.time.Duration;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -18,6 +20,7 @@ final class Heard implements Wakes.Hearer {
     private final AtomicInteger published = new AtomicInteger();
     private final AtomicInteger released = new AtomicInteger();
     private final List<Long> connected = new CopyOnWriteArrayList<>();
+    private final Queue<Long> transactions = new ConcurrentLinkedQueue<>();
     private volatile long lastTransaction;
 
     @Override
@@ -27,8 +30,14 @@ final class Heard implements Wakes.Hearer {
 
     @Override
     public void appended(int lane, long transaction) {
+        transactions.add(transaction);
         lastTransaction = transaction;
         appended(lane);
+    }
+
+    /** Returns the ids of the notifying transactions, in commit order. */
+    List<Long> transactions() {
+        return List.copyOf(transactions);
     }
 
     long lastTransaction() {

@@ -20,14 +20,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A whole engine with the poll set to one hour, and appends from another process's engine: what is delivered was woken, and
- * each notification is counted. One at rest, almost none under load (one on every commit capped the database).
+ * each notification is counted. One at rest, none under load (one on every commit capped the database).
  */
 @FanoutTest
 class WakesCountedTest {
@@ -44,9 +44,8 @@ class WakesCountedTest {
         this.database = database;
     }
 
-    @BeforeEach
-    void start() {
-        engine = Engines.started(database.pool(4), event -> Outcome.applied(), NO_POLL);
+    private void start(Settings settings) {
+        engine = Engines.started(database.pool(4), event -> Outcome.applied(), settings);
         host = Engines.on(database.pool(4)).build();
         DirectConnections direct = DirectConnections.of(database.dataSource(), database.dataSource());
         counter = new PostgresWakes(new StoreContext(new SchemaName("fanout"), database.dataSource(), direct));
@@ -65,6 +64,7 @@ class WakesCountedTest {
 
     @Test
     void at_rest_one_append_is_one_notification_and_is_delivered() {
+        start(NO_POLL);
         awaitLaneFree();
         int before = heard.appended();
         Engines.append(host, "lone");
@@ -75,6 +75,7 @@ class WakesCountedTest {
 
     @Test
     void a_notification_carries_the_id_of_the_appending_transaction() {
+        start(NO_POLL);
         awaitLaneFree();
         Engines.append(host, "lone");
         long writer = database.number("select xmin::text::bigint from fanout.event order by seq desc limit 1");
@@ -82,32 +83,67 @@ class WakesCountedTest {
     }
 
     @Test
+    void a_batch_of_many_entities_notifies() throws Exception {
+        start(NO_POLL);
+        awaitLaneFree();
+        host.inTransaction(tx -> host.append(
+                tx,
+                IntStream.range(0, 20)
+                        .mapToObj(i -> Engines.renamed("asset-" + i))
+                        .toList()));
+        long writer = database.number("select xmin::text::bigint from fanout.event order by seq desc limit 1");
+        await().atMost(Engines.PATIENCE).until(() -> heard.lastTransaction() == writer);
+    }
+
+    /**
+     * How many appends notify before the relay takes the wake lock depends on the machine, so the count starts then.
+     * PollSchedulerTest checks in virtual time at which load the relay takes and keeps the lock.
+     */
+    @Test
     @Tag("long")
-    void under_load_few_appends_notify_and_all_are_delivered() {
-        int before = heard.appended();
+    void under_load_appends_stop_notifying_and_all_are_delivered() {
+        // A shorter stall of the writers then does not release the lock.
+        start(NO_POLL.awakeFor(Duration.ofSeconds(3)));
+        awaitLaneFree();
+        await().atMost(Engines.PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
+            appendConcurrently(50);
+            return wakeLocks() > 0;
+        });
+        long loaded = database.number("select pg_current_xact_id()::text::bigint");
+        appendConcurrently(500);
+        Drained.await(engine, Engines.PATIENCE);
+
+        // Notifications arrive in commit order, so none is under way after this one.
+        awaitLaneFree();
+        Engines.append(host, "last");
+        long last = database.number("select xmin::text::bigint from fanout.event order by seq desc limit 1");
+        await().atMost(Engines.PATIENCE).until(() -> heard.transactions().contains(last));
+        assertThat(heard.transactions()).filteredOn(writer -> writer > loaded).containsExactly(last);
+    }
+
+    private void appendConcurrently(int appendsPerWriter) {
         List<CompletableFuture<Void>> writers = new ArrayList<>();
         for (int writer = 0; writer < 4; writer++) {
             String asset = "asset-" + writer;
             writers.add(CompletableFuture.runAsync(
                     () -> {
-                        for (int i = 0; i < 500; i++) {
+                        for (int i = 0; i < appendsPerWriter; i++) {
                             Engines.append(host, asset);
                         }
                     },
                     Engines.ASIDE));
         }
         writers.forEach(CompletableFuture::join);
-        Drained.await(engine, Engines.PATIENCE);
-        // The relay takes the wake lock after about 100 quick publications.
-        assertThat(heard.appended() - before).isLessThan(400);
     }
 
-    /** The relay has let go: whoever appends from now on notifies. */
+    /** Waits until the relay has released the wake lock, after which every append notifies. */
     private void awaitLaneFree() {
-        await().atMost(Engines.PATIENCE)
-                .until(() -> database.number(
-                                "select count(*) from pg_locks where locktype = 'advisory' and mode = 'ExclusiveLock' and granted"
-                                        + " and database = (select oid from pg_database where datname = current_database())")
-                        == 0);
+        await().atMost(Engines.PATIENCE).until(() -> wakeLocks() == 0);
+    }
+
+    private long wakeLocks() {
+        return database.number(
+                "select count(*) from pg_locks where locktype = 'advisory' and mode = 'ExclusiveLock' and granted"
+                        + " and database = (select oid from pg_database where datname = current_database())");
     }
 }
