@@ -63,10 +63,14 @@ record Plan(
         /** No engine accepts a larger payload, so such a document is not sent to the JVM. */
         static final int MAX_BYTES = 20_000_000;
 
-        /** Returns a query of id, tenant, size and document for {@link #loadArguments}. */
-        String load() {
+        /**
+         * Returns a query of id, tenant, size and document for {@link #loadArguments}. One id has a query of its own, whose
+         * plan the server can keep. For an array it plans the view at every call, which costs more than loading a row.
+         */
+        String load(int ids) {
+            String comparison = ids == 1 ? "%s = (%s)[1]" : "%s = any (%s)";
             List<String> conditions = new ArrayList<>();
-            id.forEach(column -> conditions.add(qualified(column) + " = any (" + parameter(column) + ")"));
+            id.forEach(column -> conditions.add(comparison.formatted(qualified(column), parameter(column))));
             if (id.size() > 1) {
                 conditions.add(
                         "(" + String.join(", ", columns()) + ") in (select * from unnest(" + parameters() + "))");

@@ -29,8 +29,11 @@ final class Publisher {
 
     private static final int FETCH_SIZE = 100;
 
-    /** Loaded documents are appended whenever they reach this size, which bounds the memory of a page. */
-    private static final int FLUSH_CHARACTERS = 2_000_000;
+    /**
+     * Loaded documents are appended whenever they reach this size, which bounds the memory of a page. The store has a
+     * faster statement for batches below a million characters.
+     */
+    private static final int FLUSH_CHARACTERS = 700_000;
 
     /** A document, or with a null text one that the query does not return. */
     private record Loaded(String tenant, @Nullable String json) {}
@@ -116,7 +119,7 @@ final class Publisher {
         Set<String> seen = new HashSet<>();
         Map<String, Loaded> loaded = new LinkedHashMap<>();
         long characters = 0;
-        try (PreparedStatement load = tx.prepareStatement(source.load())) {
+        try (PreparedStatement load = tx.prepareStatement(source.load(ids.size()))) {
             Sql.bind(load, source.loadArguments(ids));
             load.setFetchSize(FETCH_SIZE);
             try (ResultSet row = load.executeQuery()) {

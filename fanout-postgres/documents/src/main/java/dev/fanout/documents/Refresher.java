@@ -8,14 +8,15 @@ import dev.fanout.documents.Jobs.Job;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Runs backfills, refreshes and large changes. Each delivery takes one step of one job in one transaction, and appends the
- * event that causes the next. The engine thus supplies the thread, the lease and the retries, and jobs take turns.
+ * Runs backfills, refreshes and large changes. Each step advances one job in one transaction, and appends an event that
+ * causes further steps. The engine thus supplies the thread, the lease and the retries, and jobs take turns.
  *
  * <p>The first step lists all ids with one query, whatever the shape of the view. Each further step publishes one page. A
  * refresh that may be caused by a wrong query collects its deletions, and decides at the end whether they are too many.
@@ -23,6 +24,9 @@ import java.util.Optional;
 final class Refresher implements Projection {
 
     private static final int ALWAYS_DELETED = 10;
+
+    /** A delivery starts no further step after this time, so that it delays neither a shutdown nor a handover. */
+    private static final Duration LONGEST_RUN = Duration.ofMillis(250);
 
     private record Page(long no, boolean deleting, List<String> ids) {}
 
@@ -45,9 +49,7 @@ final class Refresher implements Projection {
     public List<Outcome> apply(List<Event> batch) {
         try {
             if (throttle.awaitTurn()) {
-                long start = System.nanoTime();
-                Plan plan = context.plan();
-                throttle.stepped(start, context.call(tx -> step(tx, plan)));
+                takeSteps();
             } else {
                 // The engine would report Outcome.retry as a failure, so a new event continues the wait.
                 context.call(tx -> {
@@ -59,6 +61,18 @@ final class Refresher implements Projection {
         } catch (RuntimeException e) {
             throw context.outage(e);
         }
+    }
+
+    /** Continues without waiting for its own event, so that the relay publishes one page while the next is loaded. */
+    private void takeSteps() {
+        long end = System.nanoTime() + LONGEST_RUN.toNanos();
+        int loaded;
+        do {
+            long start = System.nanoTime();
+            Plan plan = context.plan();
+            loaded = context.call(tx -> step(tx, plan));
+            throttle.stepped(start, loaded);
+        } while (loaded > 0 && System.nanoTime() - end < 0 && throttle.isTurn());
     }
 
     /** The jobs are in a table, so there is nothing to empty. */

@@ -46,6 +46,11 @@ final class Throttle {
         return true;
     }
 
+    /** Returns whether the next step may run now. */
+    boolean isTurn() {
+        return !Thread.currentThread().isInterrupted() && pause().isZero();
+    }
+
     /** Returns how long the next step must wait. */
     private synchronized Duration pause() {
         long now = System.nanoTime();

@@ -108,7 +108,9 @@ record Triggers(
         StringBuilder body = new StringBuilder("""
                 declare
                     v_keys text[];
+                    v_pairs text[];
                     v_type text;
+                    v_stored boolean;
                 begin
                     if tg_op = 'TRUNCATE' then
                         v_type := '%s';
@@ -123,7 +125,7 @@ record Triggers(
                         end;
                         if v_keys <> '{}' then
                             if to_regnamespace('%3$s') is not null then
-                                perform %3$s.document_changed('%4$s', '%5$s', v_keys);
+                                v_stored := %3$s.document_changed('%4$s', '%5$s', v_keys);
                             end if;
                         end if;
                 """.formatted(
@@ -140,21 +142,38 @@ record Triggers(
                 """.formatted(fanoutSchema, definition)).toString();
     }
 
-    /** Rows are compared as text, because some types have no equality and others equate values that print differently. */
+    /**
+     * Rows are compared as text, because some types have no equality and others equate values that print differently. An
+     * update of one row has a query without aggregation, whose set-up would cost more than the update.
+     */
     private String statementKeys(List<Plan.Column> columns) {
         return """
                             if tg_op = 'UPDATE' then
-                                v_keys := array(select distinct c.k
-                                                  from (select %1$s as k, %2$s as r, -1 as n from fanout_old t
-                                                         union all
-                                                        select %1$s, %2$s, 1 from fanout_new t) c
-                                                 where c.k is not null group by c.k, c.r having sum(c.n) <> 0 limit %3$s);
+                                v_pairs := array(select case when record_image_eq(%4$s, %5$s) then '{null,null}'
+                                                             else array[%6$s, nullif(%7$s, %6$s)] end
+                                                   from fanout_old o, fanout_new n limit 2);
+                                if cardinality(v_pairs) <= 2 then
+                                    v_keys := array_remove(array[v_pairs[1][1], v_pairs[1][2]], null);
+                                else
+                                    v_keys := array(select distinct c.k
+                                                      from (select %1$s as k, %2$s as r, -1 as n from fanout_old t
+                                                             union all
+                                                            select %1$s, %2$s, 1 from fanout_new t) c
+                                                     where c.k is not null group by c.k, c.r having sum(c.n) <> 0 limit %3$s);
+                                end if;
                             elsif tg_op = 'INSERT' then
                                 v_keys := array(select distinct %1$s from fanout_new t where %1$s is not null limit %3$s);
                             else
                                 v_keys := array(select distinct %1$s from fanout_old t where %1$s is not null limit %3$s);
                             end if;\
-                """.formatted(key("t", columns), row("t", columns), MAX_KEYS);
+                """.formatted(
+                        key("t", columns),
+                        row("t", columns),
+                        MAX_KEYS,
+                        values("o", columns),
+                        values("n", columns),
+                        key("o", columns),
+                        key("n", columns));
     }
 
     private String rowKeys(List<Plan.Column> columns) {
@@ -171,10 +190,14 @@ record Triggers(
     }
 
     private String row(String row, List<Plan.Column> key) {
+        return "(" + values(row, key) + "::text collate \"C\")";
+    }
+
+    private String values(String row, List<Plan.Column> key) {
         Set<String> columns = new LinkedHashSet<>(watched);
         key.forEach(column -> columns.add(column.name()));
         return columns.stream()
                 .map(column -> row + "." + Sql.quote(column))
-                .collect(Collectors.joining(", ", "(row(", ")::text collate \"C\")"));
+                .collect(Collectors.joining(", ", "row(", ")"));
     }
 }

@@ -191,7 +191,7 @@ $$;
 -- The plan must not depend on statistics, because a backfill starts on empty tables.
 create function ${schema}.document_state(p_definition text, p_ids text[])
 returns table (id text, tenant text, digest text, failing boolean)
-language plpgsql stable set enable_seqscan = off set jit = off as $$
+language plpgsql stable set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan as $$
 declare
     v_failures boolean := exists (select from ${schema}.document_failure f where f.definition = p_definition);
 begin
