@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.combination;
 
+import dev.fanout.Audit;
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
@@ -38,6 +39,7 @@ final class Application implements AutoCloseable {
     static final String FORWARDER = "to-audit";
     static final String QUEUE = "jobs";
     static final String TOTALS = "totals";
+    static final String AUDITED = "latest";
 
     /** A stream without children. Its events show when pruning has run. */
     static final String MARKERS = "markers";
@@ -47,6 +49,8 @@ final class Application implements AutoCloseable {
             .pollInterval(Duration.ofMillis(500))
             .leaseLength(Duration.ofSeconds(6))
             .checkpointInterval(Duration.ofMillis(20));
+
+    private static final Audit AUDIT = Audit.defaults().grace(Duration.ofMillis(100)).interval(Duration.ofMillis(300));
 
     /** The stores of the projections, by the child's current name. */
     final Map<String, DerivedStore> stores = new LinkedHashMap<>();
@@ -129,7 +133,7 @@ final class Application implements AutoCloseable {
                         "orders",
                         c -> c.of(STREAM).filter(Filter.type("order.*")).selfGated(stores.get("orders")))
                 .child("eu", c -> c.of(STREAM).filter(inEurope).projection(stores.get("eu")))
-                .child("latest", c -> c.of(STREAM).latestOnly().selfGated(stores.get("latest")))
+                .child("latest", c -> c.of(STREAM).latestOnly().selfGated(stores.get("latest")).audit(AUDIT.store(stores.get(AUDITED).audited(0))))
                 .child(TOTALS, c -> c.of(STREAM).transactional(totals))
                 .child(FORWARDER, c -> c.of(STREAM).filter(Filter.type("customer.*")).stream(CHILD_STREAM))
                 .child("audit-trail", c -> c.of(CHILD_STREAM).projection(stores.get("audit-trail")))

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.combination;
 
+import java.util.List;
+import dev.fanout.AuditedStore;
+import dev.fanout.Audit;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Generations;
@@ -101,6 +104,41 @@ final class DerivedStore implements Projection, Generations<Projection> {
             @Override
             public void reset() {
                 rows(generation).clear();
+            }
+        };
+    }
+
+    /** Lets an audit read one generation. */
+    AuditedStore audited(int generation) {
+        return new AuditedStore() {
+            @Override
+            public List<Entry> read(List<Key> keys) {
+                return keys.stream()
+                        .map(key -> {
+                            Row row = rows(generation).get(key.entity());
+                            return new Entry(key.id(), row == null || row.amount() == null ? null : row.amount().toString());
+                        })
+                        .toList();
+            }
+
+            @Override
+            public Audit.Page<Key> keys(String position, int limit) {
+                return new Audit.Page<>(rows(generation).keySet().stream().map(entity -> new Key(key(entity), entity)).toList(), null);
+            }
+
+            @Override
+            public String key(EntityRef entity) {
+                return entity.toString();
+            }
+
+            @Override
+            public String content(Event event) {
+                return Long.toString(amountOf(event));
+            }
+
+            @Override
+            public AuditedStore generation(int number) {
+                return audited(number);
             }
         };
     }

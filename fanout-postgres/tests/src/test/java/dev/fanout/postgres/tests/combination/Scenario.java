@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.combination;
 
+import dev.fanout.Audits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
@@ -96,6 +97,7 @@ final class Scenario implements AutoCloseable {
         for (Operation operation : operations) {
             write();
             trace.add(operation + " " + perform(operation));
+            assertNoFalseAlarm();
         }
         trace.add("comparing");
         catchUp();
@@ -103,6 +105,25 @@ final class Scenario implements AutoCloseable {
         trace.add("repairing");
         repair();
         awaitOracle();
+        trace.add("auditing");
+        long pass = fanout().audits().run(Application.AUDITED);
+        await("audit").until(() -> fanout().audits()
+                .find(Application.AUDITED)
+                .flatMap(Audits.Summary::lastPass)
+                .filter(last -> last.number() >= pass)
+                .isPresent());
+        assertThat(fanout().audits().findings(Application.AUDITED, 10)).isEmpty();
+    }
+
+    /** The audited store can be wrong only after its child has lost records, which a rebuild may since have restored. */
+    private void assertNoFalseAlarm() {
+        List<Audits.Finding> findings = fanout().audits().findings(Application.AUDITED, 10);
+        if (!findings.isEmpty()) {
+            boolean mayHaveLostRecords = lastExpiredWrite > 0
+                    && (Oracle.needsRebuild(fanout().status(), Application.AUDITED)
+                            || fanout().rebuilds().latest(Application.AUDITED).isPresent());
+            assertThat(mayHaveLostRecords).as("the audit reports %s", findings).isTrue();
+        }
     }
 
     private Fanout<Connection> fanout() {

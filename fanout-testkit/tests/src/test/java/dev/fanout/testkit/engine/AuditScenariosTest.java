@@ -1,0 +1,332 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.fanout.Append;
+import dev.fanout.Audit;
+import dev.fanout.AuditSource;
+import dev.fanout.AuditedStore;
+import dev.fanout.Audits.Finding;
+import dev.fanout.Audits.Kind;
+import dev.fanout.Audits.Pass;
+import dev.fanout.Audits.Summary;
+import dev.fanout.ChildSpec;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
+import dev.fanout.Filter;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.Status;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class AuditScenariosTest extends VirtualScene {
+
+    private static final String NAME = "search";
+    private static final Audit BRISK = Audit.defaults().grace(SECOND).interval(Duration.ofSeconds(10));
+
+    private final MapStore store = new MapStore();
+    private final Table table = new Table();
+
+    /** A store without versions or tombstones. */
+    private static final class MapStore implements Projection, AuditedStore {
+        private final NavigableMap<String, String> values = new TreeMap<>();
+        private final Set<String> poison = new HashSet<>();
+        private Runnable beforeRepair = () -> {};
+        private boolean down;
+        private long reads;
+
+        @Override
+        public Outcome apply(Event event) {
+            if (poison.contains(event.entity().id())) {
+                return Outcome.park("poison");
+            }
+            values.compute(event.entity().id(), (id, old) -> event.deleted() ? null : event.payload().json());
+            return Outcome.applied();
+        }
+
+        @Override
+        public void reset() {
+            values.clear();
+        }
+
+        @Override
+        public List<Entry> read(List<Key> keys) {
+            if (down) {
+                throw new IllegalStateException("connection refused");
+            }
+            reads += keys.size();
+            return keys.stream().map(key -> new Entry(key.id(), values.get(key.id()))).toList();
+        }
+
+        @Override
+        public Audit.Page<Key> keys(@Nullable String position, int limit) {
+            return page(values, position, limit, id -> new Key(id, asset(id)));
+        }
+
+        @Override
+        public boolean canRepair() {
+            return true;
+        }
+
+        @Override
+        public boolean repair(Repair repair) {
+            beforeRepair.run();
+            boolean unchanged = Objects.equals(values.get(repair.key().id()), repair.found().content());
+            if (unchanged) {
+                values.compute(repair.key().id(), (id, old) -> repair.content());
+            }
+            return unchanged;
+        }
+    }
+
+    private static final class Table implements AuditSource {
+        private final NavigableMap<String, String> rows = new TreeMap<>();
+
+        @Override
+        public Audit.Page<Row> rows(@Nullable String position, int limit) {
+            return page(rows, position, limit, id -> new Row(asset(id), rows.get(id)));
+        }
+
+        @Override
+        public List<Row> read(List<EntityRef> entities) {
+            return entities.stream().filter(one -> rows.containsKey(one.id())).map(one -> new Row(one, rows.get(one.id()))).toList();
+        }
+    }
+
+    private static <E> Audit.Page<E> page(NavigableMap<String, String> map, @Nullable String after, int limit, Function<String, E> item) {
+        List<String> ids = map.tailMap(after == null ? "" : after, false).keySet().stream().limit(limit).toList();
+        return new Audit.Page<>(ids.stream().map(item).toList(), ids.size() < limit ? null : ids.get(limit - 1));
+    }
+
+    private static EntityRef asset(String id) {
+        return EntityRef.of("asset", id);
+    }
+
+    private FanoutBuilder<MemoryTransaction> builder() {
+        return Fanout.builder(connect()).stream("assets", s -> s.entities("asset").partitions(2));
+    }
+
+    private Fanout<MemoryTransaction> start(UnaryOperator<ChildSpec<MemoryTransaction>> child) {
+        return started(builder().child(NAME, c -> child.apply(c.of("assets").projection(store))));
+    }
+
+    private Fanout<MemoryTransaction> shadow(Audit audit) {
+        return started(Fanout.builder(connect()).audit(NAME, audit.source(table).store(store)));
+    }
+
+    private Fanout<MemoryTransaction> started(FanoutBuilder<MemoryTransaction> builder) {
+        Fanout<MemoryTransaction> fanout = builder.build();
+        fanout.start();
+        time.passUntil(() -> fanout.audits().find(NAME).isPresent(), MINUTE);
+        return fanout;
+    }
+
+    private void save(Fanout<MemoryTransaction> fanout, int value, String... ids) {
+        for (String id : ids) {
+            table.rows.put(id, Integer.toString(value));
+            commit(fanout, Append.to(asset(id)).eventJson("saved", Integer.toString(value)));
+        }
+    }
+
+    private void commit(Fanout<MemoryTransaction> fanout, Append append) {
+        try (MemoryTransaction tx = database.begin()) {
+            fanout.append(tx, append);
+            tx.commit();
+        }
+    }
+
+    private static Summary summary(Fanout<?> fanout) {
+        return fanout.audits().find(NAME).orElseThrow();
+    }
+
+    private Summary await(Fanout<?> fanout, long pass) {
+        for (int i = 0; i < 600 && summary(fanout).lastPass().map(Pass::number).orElse(0L) < pass; i++) {
+            time.pass(SECOND);
+        }
+        assertThat(summary(fanout).lastPass().orElseThrow().number()).isGreaterThanOrEqualTo(pass);
+        return summary(fanout);
+    }
+
+    private Summary pass(Fanout<?> fanout) {
+        return await(fanout, fanout.audits().run(NAME));
+    }
+
+    private static List<String> problems(Fanout<?> fanout) {
+        return fanout.status().problems().stream().map(Status.Problem::kind).toList();
+    }
+
+    private void assertNoFindingFor(Fanout<?> fanout, int seconds) {
+        for (int i = 0; i < 5 * seconds; i++) {
+            time.pass(Duration.ofMillis(200));
+            assertThat(summary(fanout).findings()).isZero();
+        }
+    }
+
+    @Test
+    void a_paused_child_a_parked_entity_and_a_rebuild_cause_no_finding() {
+        for (Audit audit : List.of(BRISK, BRISK.source(table))) {
+            Fanout<MemoryTransaction> fanout = start(c -> c.latestOnly().audit(audit));
+            save(fanout, 1, "a", "b", "c");
+            assertNoFindingFor(fanout, 5);
+            fanout.children().pause(NAME);
+            assertNoFindingFor(fanout, 3);
+            save(fanout, 2, "a", "b");
+            assertThat(pass(fanout).lastPass().orElseThrow().skipped()).isEqualTo(2);
+            assertThat(problems(fanout)).containsExactly("audit_incomplete");
+            store.poison.add("a");
+            fanout.children().resume(NAME);
+            assertNoFindingFor(fanout, 20);
+            assertThat(pass(fanout).lastPass().orElseThrow().skipped()).isEqualTo(1);
+            store.poison.clear();
+            fanout.rebuilds().start(NAME);
+            assertNoFindingFor(fanout, 20);
+            assertThat(pass(fanout).lastPass().orElseThrow().skipped()).isZero();
+            fanout.close();
+        }
+    }
+
+    @Test
+    void a_delay_and_the_filter_of_a_parent_cause_no_finding_and_hide_none() {
+        Fanout<MemoryTransaction> fanout = started(builder()
+                .stream("saved", s -> s)
+                .child("forward", c -> c.of("assets").filter(Filter.type("saved")).delay(Duration.ofSeconds(20)).stream("saved"))
+                .child(NAME, c -> c.of("saved").projection(store).latestOnly().audit(BRISK)));
+        save(fanout, 1, "a");
+        commit(fanout, Append.to(asset("a")).eventJson("viewed", "7"));
+        commit(fanout, Append.to(asset("b")).eventJson("viewed", "7"));
+        assertNoFindingFor(fanout, 60);
+
+        store.values.putAll(Map.of("a", "7", "b", "7"));
+        pass(fanout);
+        assertThat(fanout.audits().findings(NAME, 9)).extracting(Finding::kind).containsExactlyInAnyOrder(Kind.DIFFERENT, Kind.EXCESS);
+    }
+
+    @Test
+    void a_recent_change_is_checked_and_its_finding_cleared_between_passes() {
+        Fanout<MemoryTransaction> fanout = start(c -> c.latestOnly().audit(BRISK.interval(HOUR)));
+        pass(fanout);
+        save(fanout, 1, "a");
+        time.passUntil(() -> store.values.containsKey("a"), MINUTE);
+        store.values.clear();
+        time.pass(Duration.ofSeconds(5));
+        assertThat(summary(fanout).missing()).isEqualTo(1);
+        assertThat(fanout.status().isHealthy()).isFalse();
+
+        store.values.put("a", "1.0");
+        time.pass(Duration.ofSeconds(3));
+        assertThat(problems(fanout)).isEmpty();
+    }
+
+    @Test
+    void a_row_without_an_event_is_repaired_unless_its_entity_is_erased() {
+        Fanout<MemoryTransaction> fanout = start(c -> c.audit(BRISK.source(table).repairUpTo(5)));
+        save(fanout, 1, "a", "b", "erased");
+        fanout.erase(asset("erased"));
+        table.rows.putAll(Map.of("a", "2", "new", "3"));
+        table.rows.remove("b");
+        time.pass(MINUTE);
+
+        assertThat(store.values).isEqualTo(Map.of("a", "2", "new", "3"));
+        assertThat(problems(fanout)).isEmpty();
+    }
+
+    @Test
+    void a_repair_does_not_restore_an_entry_that_was_deleted_meanwhile() {
+        table.rows.putAll(Map.of("a", "1", "b", "1"));
+        store.beforeRepair = () -> table.rows.remove("a");
+        Fanout<MemoryTransaction> fanout = shadow(BRISK.interval(HOUR));
+
+        assertThat(await(fanout, fanout.audits().repair(NAME, 2)).findings()).isZero();
+        assertThat(store.values).containsOnlyKeys("b");
+    }
+
+    @Test
+    void an_empty_source_or_too_many_findings_repair_nothing() {
+        store.values.putAll(Map.of("a", "1", "b", "1", "c", "1"));
+        Fanout<MemoryTransaction> fanout = shadow(BRISK.repairUpTo(3));
+        assertThat(pass(fanout).repairRefusal().orElseThrow()).contains("no rows");
+
+        table.rows.put("d", "1");
+        time.pass(MINUTE);
+        assertThat(summary(fanout).repairRefusal().orElseThrow()).contains("4 findings", "cap is 3");
+        assertThat(store.values).containsOnlyKeys("a", "b", "c");
+    }
+
+    @Test
+    void another_node_continues_a_pass_within_the_budget() {
+        for (int i = 0; i < 1_000; i++) {
+            table.rows.put("a" + i, "1");
+        }
+        store.values.putAll(table.rows);
+        store.values.remove("a0");
+        Audit slow = BRISK.rowsPerSecond(20).interval(HOUR);
+        Fanout<MemoryTransaction> first = shadow(slow);
+        Fanout<MemoryTransaction> second = shadow(slow);
+        time.pass(Duration.ofSeconds(30));
+        assertThat(store.reads).isBetween(400L, 650L);
+        first.close();
+        second.close();
+
+        Summary done = await(shadow(slow), 1);
+        assertThat(done.lastPass().orElseThrow().checked()).isEqualTo(1_000);
+        assertThat(done.missing()).isEqualTo(1);
+        assertThat(store.reads).isLessThan(1_300);
+    }
+
+    @Test
+    void findings_beyond_the_stored_ones_are_counted() {
+        for (int i = 0; i < 10_500; i++) {
+            table.rows.put("a" + i, "1");
+        }
+        Fanout<MemoryTransaction> fanout = shadow(BRISK.rowsPerSecond(20_000).interval(HOUR));
+        assertThat(await(fanout, 1).missing()).isEqualTo(10_500);
+        assertThat(fanout.audits().findings(NAME, 20_000)).hasSize(10_000);
+
+        store.values.putAll(table.rows);
+        assertThat(pass(fanout).findings()).isZero();
+    }
+
+    @Test
+    void an_audit_that_cannot_run_is_a_problem() {
+        table.rows.put("a", "1");
+        store.values.put("a", "1");
+        store.down = true;
+        Fanout<MemoryTransaction> fanout = shadow(BRISK.overdueAfter(SECOND));
+        time.pass(MINUTE);
+        assertThat(problems(fanout)).containsExactly("audit_failing", "audit_overdue");
+
+        store.down = false;
+        pass(fanout);
+        time.pass(Duration.ofSeconds(2));
+        assertThat(problems(fanout)).isEmpty();
+
+        fanout.close();
+        time.pass(MINUTE.plus(SECOND));
+        assertThat(problems(Fanout.builder(connect()).build())).containsExactly("audit_stopped");
+    }
+
+    @Test
+    void what_cannot_be_audited_is_refused() {
+        assertThatThrownBy(() -> start(ChildSpec::audit)).hasMessageContaining("latestOnly()");
+        assertThatThrownBy(() -> builder().child(NAME, c -> c.of("assets").queue().audit()).build()).hasMessageContaining("has no store");
+        assertThatThrownBy(() -> builder().child(NAME, c -> c.of("assets").projection(event -> Outcome.applied()).audit()).build())
+                .hasMessageContaining("implement AuditedStore");
+        assertThatThrownBy(() -> builder().audit(NAME, BRISK.store(store)).build()).hasMessageContaining("source(..)");
+    }
+}
