@@ -90,6 +90,9 @@ $$;
 create trigger erase_audit_findings after insert or update of version on ${schema}.erasure
    for each row execute function ${schema}.erase_audit_findings();
 
+-- The function runs with the caller's table privileges.
+grant execute on function ${schema}.erase_audit_findings to public;
+
 -- Existing readers, appenders and runners get what script/grants.sql gives them.
 do $$
 declare
