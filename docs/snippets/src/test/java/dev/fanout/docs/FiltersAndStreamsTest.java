@@ -69,7 +69,7 @@ class FiltersAndStreamsTest {
             Projection auditTable = telling("audit");
             // snippet: child-stream
             var builder = Fanout.builder(PostgresStore.of(dataSource));
-            builder.stream("assets", s -> s.entities("asset").partitions(4));
+            builder.stream("assets", s -> s.entities("asset"));
             builder.stream("audit", s -> s.partitions(16).partitioner(StreamSpec.Partitioner.TENANT));
             builder.child("assets-to-audit", c -> c.of("assets").filter(Filter.type("asset.*")).stream("audit"));
             builder.child("audit-table", c -> c.of("audit").projection(auditTable));
