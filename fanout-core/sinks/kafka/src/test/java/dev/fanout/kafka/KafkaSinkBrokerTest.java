@@ -244,8 +244,8 @@ class KafkaSinkBrokerTest {
         // snippet: kafka-sink
         Map<String, Object> producer = Map.of("bootstrap.servers", servers);
         KafkaSink sink = KafkaSink.builder(producer, "orders").build();
-        Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream(
-                        "orders", s -> s.entities("order"))
+        var store = PostgresStore.of(dataSource);
+        Fanout<Connection> fanout = Fanout.builder(store).stream("orders", s -> s.entities("order"))
                 .child("orders-to-kafka", c -> c.of("orders").selfGated(sink))
                 .build();
         fanout.start();
