@@ -149,7 +149,7 @@ final class DocumentRows {
         Map<String, Loaded> rows = new LinkedHashMap<>();
         Sql.query(
                         tx,
-                        source.load(),
+                        source.load(ids.size()),
                         row -> {
                             String tenant = source.hasTenant() ? row.getString(2) : EntityRef.DEFAULT_TENANT;
                             boolean fails = tenant == null || row.getInt(3) > Plan.Source.MAX_BYTES;
