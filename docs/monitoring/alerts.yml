@@ -57,6 +57,33 @@ groups:
           summary: "{{ $labels.child }} has parked events"
           description: Fix the cause, then requeue or discard them.
 
+      - alert: FanoutAuditFindings
+        expr: sum by (job, audit) (max by (job, audit, kind) (fanout_audit_findings)) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The audit {{ $labels.audit }} finds {{ $value }} wrong entries"
+          description: Run fanout audit show {{ $labels.audit }}. If the expected values are right, run fanout audit repair {{ $labels.audit }}.
+
+      # Before the first complete pass, the age counts from the audit's first start. Raise the limit for a long interval.
+      - alert: FanoutAuditOverdue
+        expr: max by (job, audit) (fanout_audit_pass_age_seconds) > 25 * 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: "The audit {{ $labels.audit }} has completed no pass for {{ $value | humanizeDuration }}"
+          description: Run fanout audit show {{ $labels.audit }}. If the pass is too slow, raise rowsPerSecond.
+
+      - alert: FanoutAuditNotRunning
+        expr: max by (job, audit) (fanout_audit_up) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The audit {{ $labels.audit }} fails, or no node runs it"
+          description: Run fanout audit show {{ $labels.audit }} for the cause. If the audit is obsolete, run fanout audit remove {{ $labels.audit }}.
+
       - alert: FanoutErrorReported
         expr: max by (job) (fanout_problem_errors) > 0
         labels:

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.micrometer;
 
+import dev.fanout.Audits;
 import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
 import io.micrometer.core.instrument.Counter;
@@ -28,6 +29,7 @@ final class EngineMeters {
     private final StatusPoller poller;
     private final MeterGroup group;
     private final TableMeters tables;
+    private final AuditMeters audits;
     private final Map<LeaseChange, Counter> leaseChanges;
     private final Map<Integer, LaneMeters> lanes = new ConcurrentHashMap<>();
     private final Map<String, ChildMeters> children = new ConcurrentHashMap<>();
@@ -39,7 +41,12 @@ final class EngineMeters {
     private volatile boolean listenDown;
     private volatile List<Status.Problem> problems = List.of();
 
-    EngineMeters(StatusPoller poller, MeterGroup group, Supplier<List<TableSize>> tableSizes) {
+    EngineMeters(
+            StatusPoller poller,
+            MeterGroup group,
+            Supplier<List<TableSize>> tableSizes,
+            Supplier<List<Audits.Summary>> summaries) {
+        this.audits = new AuditMeters(summaries, group, poller::isFresh);
         this.tables = new TableMeters(tableSizes, group, poller::isFresh);
         this.poller = poller;
         this.group = group;
@@ -64,6 +71,7 @@ final class EngineMeters {
     void start() {
         poller.start(status -> {
             tables.refresh();
+            audits.refresh();
             update(status);
         });
     }
@@ -75,6 +83,7 @@ final class EngineMeters {
             lanes.values().forEach(LaneMeters::remove);
             children.values().forEach(ChildMeters::remove);
             tables.remove();
+            audits.remove();
             group.remove();
         }
     }

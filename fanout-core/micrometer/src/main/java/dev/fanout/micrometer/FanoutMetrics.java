@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Publishes one engine's metrics to a Micrometer registry. Pass {@link #listener()} to {@link FanoutBuilder#addListener}, then call
  * {@link #bind} before {@link Fanout#start()}.
  *
- * <p>Counters and timers come from the listener and cover this process. Gauges come from {@link Fanout#status()}, which a background
- * thread reads once per refresh interval, so a scrape never waits for the database. They report {@code NaN} if the last read failed or is
+ * <p>Counters and timers come from the listener and cover this process. Gauges come from {@link Fanout#status()} and {@link
+ * Fanout#audits()}, which a background thread reads once per refresh interval, so a scrape never waits for the database. They report {@code NaN} if the last read failed or is
  * overdue. No meter is tagged with an entity, a tenant or a queue instance.
  *
  * <p>This class is thread-safe.
@@ -80,7 +80,8 @@ public final class FanoutMetrics implements AutoCloseable {
         meters = new EngineMeters(
                 new StatusPoller(fanout::status, refreshInterval),
                 new MeterGroup(registry, tags),
-                () -> fanout.inspect().tableSizes());
+                () -> fanout.inspect().tableSizes(),
+                () -> fanout.audits().list());
         listener.recordTo(meters);
         meters.start();
     }

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Append;
+import dev.fanout.Audit;
+import dev.fanout.AuditedStore;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -91,10 +94,27 @@ class MonitoringFilesTest {
 
     private static String scrape(TestDatabase database) throws Exception {
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        AuditedStore empty = new AuditedStore() {
+            @Override
+            public List<Entry> read(List<Key> keys) {
+                return List.of();
+            }
+
+            @Override
+            public Audit.Page<Key> keys(String position, int limit) {
+                return new Audit.Page<>(List.of(), null);
+            }
+        };
         try (FanoutMetrics metrics = new FanoutMetrics();
                 Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(database.pool(4))).stream(
                                 "orders", s -> s.entities("order"))
                         .child("work", c -> c.of("orders").queue())
+                        .child(
+                                "view",
+                                c -> c.of("orders")
+                                        .latestOnly()
+                                        .audit(Audit.defaults().store(empty))
+                                        .projection(event -> Outcome.applied()))
                         .addListener(metrics.listener())
                         .build()) {
             metrics.bind(fanout, registry);
@@ -104,7 +124,9 @@ class MonitoringFilesTest {
             return await().atMost(Duration.ofSeconds(60))
                     .until(
                             registry::scrape,
-                            text -> text.contains("fanout_queue_depth") && text.contains("fanout_lag_messages"));
+                            text -> text.contains("fanout_queue_depth")
+                                    && text.contains("fanout_lag_messages")
+                                    && text.contains("fanout_audit_findings"));
         }
     }
 }

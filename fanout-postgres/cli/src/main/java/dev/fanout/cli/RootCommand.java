@@ -24,6 +24,7 @@ import picocli.CommandLine.Option;
             RebuildCommand.class,
             QueueCommands.class,
             DocumentCommands.class,
+            AuditCommands.class,
             TraceCommand.class,
             TailCommand.class,
             RepartitionCommand.class,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
+import dev.fanout.Audits;
 import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.Rebuild;
@@ -27,12 +28,14 @@ final class StatusReport {
     private final Status status;
     private final Inspector.Topology topology;
     private final List<ChildStatus> children;
+    private final List<Audits.Summary> audits;
     private final List<Problem> problems = new ArrayList<>();
 
     StatusReport(Session session, Status status) {
         this.session = session;
         this.status = status;
         this.topology = session.fanout().inspect().topology();
+        this.audits = session.fanout().audits().list();
         Map<String, List<Status.Child>> partitions =
                 status.allChildren().stream().collect(Collectors.groupingBy(Status.Child::child));
         this.children = topology.children().stream()
@@ -57,7 +60,9 @@ final class StatusReport {
     private void addReported(Status.Problem reported) {
         String next = reported.kind().matches("document_(failed|deletions|refresh|backlog)")
                 ? session.command("documents show", reported.subject())
-                : reported.remedy();
+                : reported.kind().equals("audit_findings")
+                        ? session.command("audit show", reported.subject())
+                        : reported.remedy();
         problems.add(new Problem(
                 reported.severity() == Status.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING,
                 reported.kind(),
@@ -236,6 +241,10 @@ final class StatusReport {
         lines.add("");
         lines.addAll(table.linesOr("No child is attached."));
         lines.add("");
+        if (!audits.isEmpty()) {
+            lines.addAll(AuditReport.table(audits));
+            lines.add("");
+        }
         lines.add("Outbox: " + Text.events(status.waiting()) + " not yet published");
         return lines;
     }
@@ -246,6 +255,7 @@ final class StatusReport {
                 "at", Instant.now(),
                 "problems", problems.stream().map(StatusReport::json).toList(),
                 "children", children.stream().map(ChildStatus::json).toList(),
+                "audits", audits.stream().map(AuditReport::json).toList(),
                 "lanes", status.lanes().stream().map(StatusReport::json).toList(),
                 "nodes", topology.nodes().stream().map(Inspector.Node::name).toList());
     }

@@ -48,6 +48,8 @@ final class Actions {
             case "refresh-documents" -> new DocumentActions(name, exchange).refresh();
             case "confirm-deletions" -> new DocumentActions(name, exchange).confirmDeletions();
             case "cancel-refresh" -> new DocumentActions(name, exchange).cancelRefresh();
+            case "run-audit" -> new AuditActions(name, exchange).run();
+            case "repair-audit" -> new AuditActions(name, exchange).repair();
             default -> throw Refusal.notFound("The console has no such action.");
         };
     }

@@ -72,7 +72,8 @@ public final class Console {
         }
 
         /**
-         * Shows the payloads and headers of events. Entity ids and the causes of failures are always shown.
+         * Shows the payloads and headers of events, and the differing fields of an audit's findings. Entity ids, the keys of
+         * findings and the causes of failures are always shown.
          *
          * @param shown whether pages contain payloads and headers; false by default
          * @return this builder

@@ -66,6 +66,10 @@ record Exchange(Fanout<?> fanout, boolean writable, boolean showPayloads, Consol
         return url("/documents", "name", definition);
     }
 
+    String auditUrl(String audit) {
+        return url("/audits", "name", audit);
+    }
+
     String childUrl(String child) {
         return url("/child", "name", child);
     }

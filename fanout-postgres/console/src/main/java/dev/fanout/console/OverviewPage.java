@@ -75,6 +75,7 @@ final class OverviewPage {
                         "size",
                         Formats.count(snapshot.topology().streams().size(), "stream", "streams") + ", "
                                 + Formats.count(children.size(), "child", "children"))
+                .withList("audits", AuditPages.rows(exchange, snapshot))
                 .withList("rows", rows);
         addTableSizes(model);
         return new Page("overview", problems.isEmpty() ? "Overview" : "(" + problems.size() + ") Overview", 2, model);

@@ -91,14 +91,22 @@ final class Problems {
     }
 
     Problem reported(Status.Problem problem) {
-        boolean documents = DOCUMENT_KINDS.contains(problem.kind());
+        String fix = "";
+        String url = "";
+        if (DOCUMENT_KINDS.contains(problem.kind())) {
+            fix = "Open documents";
+            url = exchange.documentsUrl(problem.subject());
+        } else if (AuditPages.PROBLEM_KINDS.contains(problem.kind())) {
+            fix = "Open audit";
+            url = exchange.auditUrl(problem.subject());
+        }
         return new Problem(
                 problem.severity() == Status.Severity.ERROR ? Badge.bad("Error") : Badge.warn("Warning"),
                 problem.subject() + ": " + problem.kind().replace('_', ' '),
                 problem.cause(),
                 problem.remedy(),
-                documents ? "Open documents" : "",
-                documents ? exchange.documentsUrl(problem.subject()) : "");
+                fix,
+                url);
     }
 
     /** Returns the problems of a child, including those that were reported with its name as their subject. */

@@ -47,6 +47,7 @@ final class Router {
             "/queues", QueuePages::list,
             "/queue", QueuePages::instance,
             "/documents", DocumentPages::show,
+            "/audits", AuditPages::show,
             "/entity", EntityPage::show);
 
     private final Templates templates = new Templates();

@@ -35,6 +35,7 @@ final class Templates {
             case "overview", "child" -> "overview";
             case "queues", "queue" -> "queues";
             case "definition" -> "documents";
+            case "audit" -> "audits";
             default -> page.template();
         };
         Model model = page.model()
@@ -49,6 +50,7 @@ final class Templates {
                 .with("inOverview", section.equals("overview"))
                 .with("inQueues", section.equals("queues"))
                 .with("inDocuments", section.equals("documents"))
+                .with("inAudits", section.equals("audits"))
                 .with("inEntity", section.equals("entity"))
                 .with("result", Result.message(exchange));
         model.with("content", template(page.template()).execute(model));

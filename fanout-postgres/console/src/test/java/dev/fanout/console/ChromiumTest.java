@@ -96,6 +96,7 @@ class ChromiumTest {
             throws Exception {
         AtomicBoolean fixed = new AtomicBoolean();
         List<Long> applied = new CopyOnWriteArrayList<>();
+        AuditedMaps maps = new AuditedMaps();
         try (Fanout<Connection> application =
                         Fanout.builder(PostgresStore.builder(database.dataSource())
                                         .build())
@@ -111,6 +112,7 @@ class ChromiumTest {
                                             applied.add(event.version());
                                             return Outcome.applied();
                                         }))
+                                .audit("index", maps.audit())
                                 .build();
                 Fanout<Connection> undeclared = Fanout.builder(
                                 PostgresStore.builder(database.dataSource()).build())
@@ -165,7 +167,28 @@ class ChromiumTest {
             });
             assertPageIsSound();
             assertThat(applied).startsWith(1L, 2L);
+
+            repairFindings(application, maps);
         }
+    }
+
+    /** Continues from the overview, so that the audit's pages need no second browser. */
+    private void repairFindings(Fanout<Connection> application, AuditedMaps maps) {
+        maps.stored.remove("1");
+        maps.stored.put("2", "{\"n\":2,\"" + NOTE + "\":1}");
+        maps.stored.put(ID, "{}");
+        application.audits().run("index");
+        eventually(() -> assertThat(text("#audits [data-label=Excess]")).isEqualTo("1"));
+        assertPageIsSound();
+
+        eventually(() -> find("#problems a.fix").sendKeys(Keys.ENTER));
+        eventually(() -> assertThat(find("#findings").getText()).contains(ID, NOTE, "Missing"));
+        assertPageIsSound();
+
+        eventually(() -> find("button.repair-audit").sendKeys(Keys.ENTER));
+        eventually(() -> find("#confirm").sendKeys(Keys.ENTER));
+        eventually(() -> assertThat(find("#findings").getText()).contains("No findings", "3 repaired"));
+        assertPageIsSound();
     }
 
     private static void append(Fanout<Connection> application) throws Exception {

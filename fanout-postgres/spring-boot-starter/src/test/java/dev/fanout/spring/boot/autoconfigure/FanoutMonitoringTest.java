@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Append;
+import dev.fanout.Audit;
+import dev.fanout.AuditedStore;
 import dev.fanout.Fanout;
 import dev.fanout.LagLimits;
 import dev.fanout.Outcome;
@@ -154,6 +156,45 @@ class FanoutMonitoringTest {
                     assertThat(Stream.of(health, endpoint).map(Object::toString))
                             .allSatisfy(text -> assertThat(text)
                                     .contains("constraint violated")
+                                    .doesNotContain("confidential"));
+                });
+    }
+
+    @Test
+    void a_failing_audit_shows_in_the_details_and_the_endpoint_without_quoted_data() {
+        AuditedStore closed = new AuditedStore() {
+            @Override
+            public List<Entry> read(List<Key> keys) {
+                return List.of();
+            }
+
+            @Override
+            public Audit.Page<Key> keys(String position, int limit) {
+                throw new IllegalStateException("the index is closed\nDetail: confidential");
+            }
+        };
+        FanoutCustomizer audited = builder -> builder.child(
+                "search",
+                c -> c.of("orders")
+                        .latestOnly()
+                        .audit(Audit.defaults().store(closed))
+                        .projection(event -> Outcome.applied()));
+        runner.withBean("audited", FanoutCustomizer.class, () -> audited)
+                .withPropertyValues("management.endpoints.web.exposure.include=fanout")
+                .run(context -> {
+                    Map<String, Object> health = await().atMost(PATIENCE)
+                            .until(
+                                    () -> health(context),
+                                    report -> report.toString().contains("audit_failing"));
+                    Map<String, Object> endpoint =
+                            context.getBean(FanoutEndpoint.class).status();
+                    assertThat(at(endpoint, "audits", "search", "state")).isEqualTo("FAILING");
+                    assertThat(at(endpoint, "audits", "search", "missing")).isEqualTo(0L);
+                    assertThat((Double) at(endpoint, "audits", "search", "passAgeSeconds"))
+                            .isPositive();
+                    assertThat(Stream.of(health, endpoint).map(Object::toString))
+                            .allSatisfy(text -> assertThat(text)
+                                    .contains("the index is closed")
                                     .doesNotContain("confidential"));
                 });
     }

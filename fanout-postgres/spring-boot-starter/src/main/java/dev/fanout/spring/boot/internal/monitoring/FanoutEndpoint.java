@@ -25,10 +25,11 @@ public final class FanoutEndpoint {
     /**
      * Reads the status.
      *
-     * @return each lane, and each partition of each attached child
+     * @return each lane, each audit, and each partition of each attached child
      */
     @ReadOperation
     public Map<String, Object> status() {
-        return OperationResponseBody.of(new StatusReport(fanout.status()).full());
+        return OperationResponseBody.of(
+                new StatusReport(fanout.status()).full(fanout.audits().list()));
     }
 }

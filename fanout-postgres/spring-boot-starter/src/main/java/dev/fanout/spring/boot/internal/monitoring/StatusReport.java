@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.monitoring;
 
+import dev.fanout.Audits;
 import dev.fanout.Status;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -34,8 +35,8 @@ final class StatusReport {
         return report;
     }
 
-    /** Returns the summary with each lane and each partition. */
-    Map<String, Object> full() {
+    /** Returns the summary with each lane, partition and audit. */
+    Map<String, Object> full(List<Audits.Summary> audits) {
         Set<String> declared =
                 status.children().stream().map(Status.Child::child).collect(Collectors.toSet());
         Map<String, Object> children = new LinkedHashMap<>();
@@ -50,6 +51,32 @@ final class StatusReport {
         Map<String, Object> report = summary();
         report.put("children", children);
         report.put("lanes", status.lanes().stream().map(StatusReport::lane).toList());
+        Map<String, Object> byName = new LinkedHashMap<>();
+        audits.forEach(audit -> byName.put(audit.name(), audit(audit)));
+        report.put("audits", byName);
+        return report;
+    }
+
+    private static Map<String, Object> audit(Audits.Summary audit) {
+        Map<String, Object> report = new LinkedHashMap<>();
+        report.put("state", audit.state().name());
+        report.put("shadow", audit.shadow());
+        report.put("missing", audit.missing());
+        report.put("different", audit.different());
+        report.put("excess", audit.excess());
+        report.put("repaired", audit.repaired());
+        report.put("passAgeSeconds", audit.age().toMillis() / 1000.0);
+        audit.lastPass().ifPresent(pass -> report.put("lastPass", pass(pass)));
+        // As for a child's failure, the following lines can quote payload values.
+        audit.error().flatMap(error -> error.lines().findFirst()).ifPresent(line -> report.put("error", line));
+        return report;
+    }
+
+    private static Map<String, Object> pass(Audits.Pass pass) {
+        Map<String, Object> report = new LinkedHashMap<>();
+        report.put("completedAt", pass.completedAt().toString());
+        report.put("checked", pass.checked());
+        report.put("skipped", pass.skipped());
         return report;
     }
 

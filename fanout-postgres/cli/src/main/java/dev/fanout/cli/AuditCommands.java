@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import dev.fanout.Audit;
+import dev.fanout.Audits;
+import dev.fanout.Audits.Summary;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands for audits. Without a subcommand, it does what {@code list} or {@code show} does. */
+@Command(
+        name = "audit",
+        description = "Show how derived stores differ from the expected values, start a pass, or repair.",
+        subcommands = {
+            AuditCommands.Listing.class,
+            AuditCommands.Show.class,
+            AuditCommands.Start.class,
+            AuditCommands.Repair.class,
+            AuditCommands.Remove.class
+        })
+final class AuditCommands implements Action {
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+    @Parameters(arity = "0..1", paramLabel = "NAME", description = "The audit to show. Default: list all.")
+    @Nullable
+    String name;
+
+    @Mixin
+    Details details = new Details();
+
+    @Override
+    public Exit run(Session session) {
+        return name == null ? new Listing().run(session) : details.show(session, name);
+    }
+
+    /** The argument that names an audit. */
+    static final class Name {
+        @Parameters(index = "0", paramLabel = "NAME", description = "The audit. A child's audit has the child's name.")
+        String value = "";
+    }
+
+    /** The options of a list of findings. */
+    static final class Details {
+        @Option(
+                names = "--limit",
+                paramLabel = "N",
+                converter = Limit.class,
+                description = "The most findings. Default: 100.")
+        int limit = 100;
+
+        @Option(names = "--payloads", description = "Include the differing fields.")
+        boolean payloads;
+
+        Exit show(Session session, String name) {
+            return AuditReport.show(session, read(session, name), limit, payloads);
+        }
+    }
+
+    @Command(name = "list", description = "Show each audit's findings by kind, and the age of its last complete pass.")
+    static final class Listing implements Action {
+        @Override
+        public Exit run(Session session) {
+            return AuditReport.list(session, session.fanout().audits().list());
+        }
+    }
+
+    @Command(name = "show", description = "List an audit's findings, oldest first.")
+    static final class Show implements Action {
+        @Mixin
+        Name name = new Name();
+
+        @Mixin
+        Details details = new Details();
+
+        @Override
+        public Exit run(Session session) {
+            return details.show(session, name.value);
+        }
+    }
+
+    @Command(name = "run", description = "Start a pass now, and wait for its result. It replaces a running pass.")
+    static final class Start implements Action {
+        @Mixin
+        Name name = new Name();
+
+        @Mixin
+        WaitOptions wait = new WaitOptions();
+
+        @Override
+        public Exit run(Session session) {
+            long pass = session.fanout().audits().run(read(session, name.value).name());
+            Summary audit = await(session, name.value, pass, wait);
+            Map<String, Object> json = json(audit, pass);
+            if (!hasCompleted(audit, pass)) {
+                return unfinished(session, audit, json, "Requested a pass of " + audit.name() + ".", wait);
+            }
+            return AuditReport.result(session, audit, json, "The pass of " + audit.name() + " is complete.");
+        }
+    }
+
+    @Command(name = "repair", description = "Start a pass that repairs its findings, unless there are too many.")
+    static final class Repair implements Action {
+        @Mixin
+        Name name = new Name();
+
+        @Option(
+                names = "--max",
+                paramLabel = "N",
+                description = "Repair nothing if there are more findings. Default: the number in the question."
+                        + " Required with --yes.")
+        @Nullable
+        Integer max;
+
+        @Mixin
+        WaitOptions wait = new WaitOptions();
+
+        @Mixin
+        Confirmation confirmation = new Confirmation();
+
+        @Override
+        public Exit run(Session session) {
+            checkOptions();
+            Summary reviewed = read(session, name.value);
+            if (max == null && reviewed.findings() == 0) {
+                session.output().result(AuditReport.json(reviewed), reviewed.name() + " has no findings.");
+                return Exit.OK;
+            }
+            int cap = max != null ? max : (int) Math.min(reviewed.findings(), Audit.MAX_REPAIRS);
+            confirm(session, reviewed, cap);
+            long pass = session.fanout().audits().repair(reviewed.name(), cap);
+            Summary audit = await(session, reviewed.name(), pass, wait);
+            Map<String, Object> json = json(audit, pass);
+            json.put("max", cap);
+            if (!hasCompleted(audit, pass)) {
+                String message = "Requested a repair of up to " + entries(cap) + " of " + audit.name() + ".";
+                return unfinished(session, audit, json, message, wait);
+            }
+            if (audit.repairRefusal().isPresent()) {
+                throw new CommandFailure(
+                        Exit.FAILED,
+                        "the repair of " + audit.name() + " was refused: "
+                                + audit.repairRefusal().get(),
+                        review(session, audit));
+            }
+            String repaired =
+                    "Repaired " + entries(audit.repaired() - reviewed.repaired()) + " of " + audit.name() + ".";
+            if (audit.findings() == 0) {
+                session.output().result(json, repaired);
+                return Exit.OK;
+            }
+            session.output()
+                    .result(
+                            json,
+                            repaired,
+                            "Left: " + AuditReport.counts(audit)
+                                    + ". A repaired entry stays a finding until a check finds it right.",
+                            review(session, audit));
+            return Exit.WARNING;
+        }
+
+        /** Without a question, the current number of findings would be a cap that nobody has reviewed. */
+        private void checkOptions() {
+            if (max == null ? confirmation.yes : max < 1 || max > Audit.MAX_REPAIRS) {
+                throw CommandFailure.usage(
+                        max == null
+                                ? "--yes needs --max, so that a wrong query cannot empty the store"
+                                : "--max must be from 1 to " + Audit.MAX_REPAIRS,
+                        "See: fanout audit repair --help");
+            }
+        }
+
+        private void confirm(Session session, Summary reviewed, int cap) {
+            if (reviewed.findings() > cap) {
+                throw new CommandFailure(
+                        Exit.FAILED,
+                        "nothing was changed: " + reviewed.name() + " has " + AuditReport.counts(reviewed)
+                                + ", and the cap is " + entries(cap),
+                        "Check that the expected values are right before you raise --max. "
+                                + review(session, reviewed));
+            }
+            confirmation.require(
+                    session,
+                    "check " + reviewed.name() + " again, write the missing and different entries of its store, and"
+                            + " delete the excess ones (now " + AuditReport.counts(reviewed)
+                            + "). It repairs nothing if it finds more than " + entries(cap));
+            if (max != null) {
+                return;
+            }
+            Summary now = read(session, reviewed.name());
+            if (now.missing() > reviewed.missing()
+                    || now.different() > reviewed.different()
+                    || now.excess() > reviewed.excess()) {
+                throw new CommandFailure(
+                        Exit.FAILED,
+                        "nothing was changed: " + now.name() + " now has " + AuditReport.counts(now),
+                        review(session, now));
+            }
+        }
+    }
+
+    @Command(name = "remove", description = "Delete the state and the findings of an audit that is no longer declared.")
+    static final class Remove implements Action {
+        @Mixin
+        Name name = new Name();
+
+        @Mixin
+        Confirmation confirmation = new Confirmation();
+
+        @Override
+        public Exit run(Session session) {
+            Summary audit = read(session, name.value);
+            confirmation.require(
+                    session,
+                    "delete the state and the findings of the audit " + audit.name()
+                            + ". Its store stays as it is. A node that still declares the audit starts it again");
+            boolean changed = session.fanout().audits().remove(audit.name());
+            session.output()
+                    .result(
+                            Json.object("audit", audit.name(), "changed", changed),
+                            "Removed the audit " + audit.name() + ".");
+            return Exit.OK;
+        }
+    }
+
+    private static Summary read(Session session, String name) {
+        List<Summary> all = session.fanout().audits().list();
+        return all.stream()
+                .filter(audit -> audit.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new CommandFailure(
+                        Exit.FAILED,
+                        "there is no audit '" + name + "'",
+                        "Audits: " + all.stream().map(Summary::name).toList()));
+    }
+
+    /** Returns the audit's state once the pass is complete, the wait has ended, or no node runs the audit. */
+    private static Summary await(Session session, String name, long pass, WaitOptions wait) {
+        long start = System.nanoTime();
+        String previous = "";
+        while (true) {
+            Summary audit = read(session, name);
+            if (wait.skip
+                    || hasCompleted(audit, pass)
+                    || audit.state() == Audits.State.STOPPED
+                    || System.nanoTime() - start >= wait.timeout.toNanos()) {
+                return audit;
+            }
+            String note = AuditReport.obstacle(audit).orElse("Waiting for the pass. Ctrl-C stops only this command.");
+            if (!note.equals(previous)) {
+                session.output().note(note);
+                previous = note;
+            }
+            if (!Durations.pause(POLL_INTERVAL)) {
+                return audit;
+            }
+        }
+    }
+
+    private static boolean hasCompleted(Summary audit, long pass) {
+        return audit.lastPass().filter(last -> last.number() >= pass).isPresent();
+    }
+
+    private static Map<String, Object> json(Summary audit, long pass) {
+        Map<String, Object> json = AuditReport.json(audit);
+        json.put("requestedPass", pass);
+        json.put("complete", hasCompleted(audit, pass));
+        return json;
+    }
+
+    private static Exit unfinished(
+            Session session, Summary audit, Map<String, Object> json, String message, WaitOptions wait) {
+        session.output().result(json, message, "Follow it with: " + session.command("audit show", audit.name()));
+        AuditReport.obstacle(audit).ifPresent(session.output()::note);
+        return wait.unfinished();
+    }
+
+    private static String review(Session session, Summary audit) {
+        return "Review the findings with: " + session.command("audit show", audit.name());
+    }
+
+    private static String entries(long number) {
+        return Text.count(number, "entry", "entries");
+    }
+}

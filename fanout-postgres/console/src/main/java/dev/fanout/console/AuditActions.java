@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.console;
+
+import dev.fanout.Audit;
+import dev.fanout.Audits.Summary;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Turns the parameters of a POST about an audit into an {@link Action}. Changes nothing itself. */
+final class AuditActions {
+
+    private final String name;
+    private final Exchange exchange;
+    private final Summary audit;
+
+    AuditActions(String name, Exchange exchange) {
+        this.name = name;
+        this.exchange = exchange;
+        audit = AuditPages.audit(exchange, exchange.required("audit"));
+    }
+
+    Action run() {
+        return action("", null, Result.AUDIT_REQUESTED, () -> {
+            exchange.fanout().audits().run(audit.name());
+            return 1L;
+        });
+    }
+
+    /** The confirmation page passes on the numbers that it showed. Their sum is the cap of the repair. */
+    Action repair() {
+        if (audit.findings() == 0) {
+            return action(" max=0", null, Result.REPAIR_REQUESTED, () -> 0L);
+        }
+        if (audit.findings() > Audit.MAX_REPAIRS) {
+            throw refusal("A repair covers at most " + entries(Audit.MAX_REPAIRS) + ". Rebuild the store instead.");
+        }
+        long missing = exchange.number("missing", 0);
+        long different = exchange.number("different", 0);
+        long excess = exchange.number("excess", 0);
+        if (exchange.confirmed()
+                && (audit.missing() > missing || audit.different() > different || audit.excess() > excess)) {
+            throw refusal("The audit has more findings than you confirmed. Nothing was changed. Review them again.");
+        }
+        long cap = Math.min(missing + different + excess, Audit.MAX_REPAIRS);
+        return action(" max=" + cap, confirmation(), Result.REPAIR_REQUESTED, () -> {
+            exchange.fanout().audits().repair(audit.name(), (int) cap);
+            return cap;
+        });
+    }
+
+    private Page confirmation() {
+        String url = exchange.url(
+                "/actions/" + name,
+                "audit",
+                audit.name(),
+                "missing",
+                Long.toString(audit.missing()),
+                "different",
+                Long.toString(audit.different()),
+                "excess",
+                Long.toString(audit.excess()));
+        String warning = "A node checks the store again, writes the missing and different entries (now "
+                + Formats.number(audit.missing()) + " and " + Formats.number(audit.different())
+                + "), and deletes the excess ones (now " + Formats.number(audit.excess())
+                + "). It repairs nothing if it finds more than " + entries(audit.findings())
+                + ". If the expected values are wrong, correct them instead.";
+        Model model = new Model()
+                .with("warning", warning)
+                .with("label", "Repair")
+                .with("example", "")
+                .with("rebuild", false)
+                .with("url", url)
+                .with("back", exchange.auditUrl(audit.name()));
+        return new Page("confirm", "Repair " + entries(audit.findings()) + " of " + audit.name() + "?", 0, model);
+    }
+
+    private Action action(String target, @Nullable Page confirmation, Result result, Supplier<Long> change) {
+        return new Action(
+                name,
+                "audit=" + Action.quoted(audit.name()) + target,
+                confirmation,
+                exchange.auditUrl(audit.name()),
+                result,
+                change);
+    }
+
+    private static Refusal refusal(String explanation) {
+        return new Refusal(409, "The request was refused", explanation);
+    }
+
+    private static String entries(long number) {
+        return Formats.count(number, "entry", "entries");
+    }
+}
