@@ -145,7 +145,7 @@ final class AuditCommands implements Action {
             if (audit.repairRefusal().isPresent()) {
                 throw new CommandFailure(
                         Exit.FAILED,
-                        "the repair of " + audit.name() + " was refused: "
+                        "the repair of " + audit.name() + " did not succeed: "
                                 + audit.repairRefusal().get(),
                         review(session, audit));
             }

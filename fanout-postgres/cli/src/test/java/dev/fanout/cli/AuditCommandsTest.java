@@ -125,7 +125,7 @@ class AuditCommandsTest {
         assertThat(Run.answering("y", Run.environment(database), "audit", "repair", "index", "--timeout", "60s")
                         .exits(4)
                         .err())
-                .contains("was refused");
+                .contains("did not succeed", "the cap is 2");
         assertThat(maps.stored).hasSize(5);
 
         // The earlier refusal is not the result of this request.

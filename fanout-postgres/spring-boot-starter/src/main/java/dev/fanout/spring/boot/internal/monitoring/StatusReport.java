@@ -67,8 +67,7 @@ final class StatusReport {
         report.put("repaired", audit.repaired());
         report.put("passAgeSeconds", audit.age().toMillis() / 1000.0);
         audit.lastPass().ifPresent(pass -> report.put("lastPass", pass(pass)));
-        // As for a child's failure, the following lines can quote payload values.
-        audit.error().flatMap(error -> error.lines().findFirst()).ifPresent(line -> report.put("error", line));
+        audit.error().ifPresent(error -> report.put("error", firstLine(error)));
         return report;
     }
 
@@ -91,7 +90,7 @@ final class StatusReport {
         report.put("kind", problem.kind());
         report.put("subject", problem.subject());
         report.put("severity", problem.severity().name());
-        report.put("cause", problem.cause());
+        report.put("cause", problem.kind().startsWith("audit_") ? firstLine(problem.cause()) : problem.cause());
         report.put("remedy", problem.remedy());
         return report;
     }
@@ -147,11 +146,15 @@ final class StatusReport {
         return report;
     }
 
-    /** Keeps the first line only. PostgreSQL quotes the failing row, and so payload values, in the following lines. */
     private static Map<String, Object> failure(Status.Failure failure) {
         Map<String, Object> report = new LinkedHashMap<>();
         report.put("at", failure.at().toString());
-        report.put("cause", failure.cause().lines().findFirst().orElse(""));
+        report.put("cause", firstLine(failure.cause()));
         return report;
+    }
+
+    /** PostgreSQL quotes the failing row, and so payload values, in the following lines. */
+    private static String firstLine(String cause) {
+        return cause.lines().findFirst().orElse("");
     }
 }
