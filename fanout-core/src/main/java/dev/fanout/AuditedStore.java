@@ -123,6 +123,18 @@ public interface AuditedStore {
     }
 
     /**
+     * Returns whether an entry is right although its content differs from the expected one, because the store transforms
+     * what it receives. It must not access the store.
+     *
+     * @param entry an entry with content
+     * @param expected the content that should have been written
+     * @return false by default
+     */
+    default boolean isEquivalent(Entry entry, String expected) {
+        return false;
+    }
+
+    /**
      * Returns whether an entry lacks its content because its time to live has ended. It is then not reported as missing.
      *
      * @param entry an entry without content; its revision is null if {@link #read} did not return it

@@ -3,6 +3,7 @@ package dev.fanout.opensearch;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toMap;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
@@ -298,8 +299,7 @@ final class BulkWriter {
             if (deletions != null) {
                 deletions.record(writes.stream()
                         .filter(write -> requireNonNull(write.document).isTombstone())
-                        .map(write -> write.event)
-                        .toList());
+                        .collect(toMap(write -> write.event.entity(), write -> write.event.gateVersion())));
             }
             List<EntityRef> entities =
                     writes.stream().map(write -> write.event.entity()).toList();
@@ -354,6 +354,10 @@ final class BulkWriter {
             } else {
                 write.lines = document.deleting(stored);
             }
+        } else if (requireNonNull(write.unresolved).status() == 201
+                && stored != null
+                && stored.needsNewStamp(document)) {
+            write.lines = document.ifUnchanged(stored);
         } else if (requireNonNull(write.unresolved).isOk()) {
             write.outcome = stored != null && stored.reflects(document) ? Outcome.applied() : outcomes.altered();
         } else if (document.isTombstone() && indexes.deletions() != null) {

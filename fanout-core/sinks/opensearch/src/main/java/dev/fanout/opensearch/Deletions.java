@@ -5,7 +5,6 @@ import static dev.fanout.opensearch.RestApi.JSON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.EntityRef;
-import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.opensearch.RestApi.Reply;
 import jakarta.json.JsonArrayBuilder;
@@ -55,12 +54,12 @@ final class Deletions {
         ensureIndex();
     }
 
-    void record(List<Event> events) throws InterruptedException {
+    void record(Map<EntityRef, Long> gateVersions) throws InterruptedException {
         StringBuilder lines = new StringBuilder();
-        for (Event event : events) {
-            JsonObjectBuilder target = target(event.entity())
+        for (Map.Entry<EntityRef, Long> deletion : gateVersions.entrySet()) {
+            JsonObjectBuilder target = target(deletion.getKey())
                     .add("version_type", "external")
-                    .add("version", event.gateVersion())
+                    .add("version", deletion.getValue())
                     .add("pipeline", "_none");
             lines.append(JSON.createObjectBuilder().add("index", target).build())
                     .append("\n{}\n");

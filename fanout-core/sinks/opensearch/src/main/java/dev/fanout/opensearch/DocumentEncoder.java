@@ -55,8 +55,44 @@ final class DocumentEncoder {
     }
 
     EncodedDocument encode(Event event) {
-        EntityRef entity = event.entity();
         Object document = event.deleted() ? null : function.apply(event);
+        return encode(event.entity(), event.gateVersion(), document == null ? null : json(document));
+    }
+
+    /** Returns an event's document without the sink's fields, or null if it has none. */
+    @Nullable
+    String content(Event event) {
+        Object document = function.apply(event);
+        // The encoding replaces half of a surrogate pair, as it does in a write.
+        return document == null ? null : new String(json(document).getBytes(UTF_8), UTF_8);
+    }
+
+    /** Null content gives a tombstone. */
+    EncodedDocument encode(EntityRef entity, long gateVersion, @Nullable String content) {
+        JsonObject metadata = metadata(entity, content == null);
+        String json = content == null ? "{}" : content;
+        long checksum = Stamp.checksum(parse(json)) + checksum(metadata);
+        String fields = fields(json);
+        String rest = metadata.toString().substring(1) + (fields.isEmpty() ? "" : ",") + fields + "}\n";
+        return new EncodedDocument(
+                fields(keys.address(entity).build().toString()),
+                keys.routing(entity),
+                gateVersion,
+                content == null,
+                checksum,
+                rest.getBytes(UTF_8));
+    }
+
+    /** Returns the share of the sink's own fields in a document's checksum. */
+    long metadataChecksum(EntityRef entity, boolean isTombstone) {
+        return checksum(metadata(entity, isTombstone));
+    }
+
+    private static long checksum(JsonObject metadata) {
+        return Stamp.checksum(JSON.createObjectBuilder().add(METADATA, metadata).build());
+    }
+
+    private JsonObject metadata(EntityRef entity, boolean isTombstone) {
         JsonObjectBuilder builder = JSON.createObjectBuilder()
                 .add("tenant", entity.tenant())
                 .add("type", entity.type())
@@ -65,20 +101,7 @@ final class DocumentEncoder {
         if (sink != null) {
             builder.add(DocumentKeys.SINK, sink);
         }
-        JsonObject metadata = (document == null ? builder.add("deleted", true) : builder).build();
-        String json = document == null ? "{}" : json(document);
-        long checksum = Stamp.checksum(parse(json))
-                + Stamp.checksum(
-                        JSON.createObjectBuilder().add(METADATA, metadata).build());
-        String fields = fields(json);
-        String rest = metadata.toString().substring(1) + (fields.isEmpty() ? "" : ",") + fields + "}\n";
-        return new EncodedDocument(
-                fields(keys.address(entity).build().toString()),
-                keys.routing(entity),
-                event.gateVersion(),
-                document == null,
-                checksum,
-                rest.getBytes(UTF_8));
+        return (isTombstone ? builder.add("deleted", true) : builder).build();
     }
 
     /** A digest has no colon, so it cannot equal a readable id. */
@@ -122,7 +145,7 @@ final class DocumentEncoder {
                 .strip();
     }
 
-    private static JsonObject parse(String json) {
+    static JsonObject parse(String json) {
         JsonObject document;
         try (JsonParser parser = JSON.createParser(new StringReader(json))) {
             document = parser.next() == JsonParser.Event.START_OBJECT ? parser.getObject() : null;
@@ -137,6 +160,10 @@ final class DocumentEncoder {
             throw new InvalidDocumentException("has the reserved field '" + METADATA + "'");
         }
         return document;
+    }
+
+    static String unescaped(String name) {
+        return name.replace("%3A", ":").replace("%25", "%");
     }
 
     private static String escaped(String name) {

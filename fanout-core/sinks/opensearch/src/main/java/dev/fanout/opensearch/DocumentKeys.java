@@ -44,11 +44,36 @@ record DocumentKeys(
         return routingFunction == null ? null : checked("routing", routingFunction.apply(entity), entity);
     }
 
-    /** Returns the id and the routing, as bulk and multi-get requests name them. */
+    DocumentAddress locate(EntityRef entity) {
+        return new DocumentAddress(id(entity), routing(entity));
+    }
+
     JsonObjectBuilder address(EntityRef entity) {
-        JsonObjectBuilder address = JSON.createObjectBuilder().add("_id", id(entity));
-        String routing = routing(entity);
-        return routing == null ? address : address.add("routing", routing);
+        return locate(entity).toJson();
+    }
+
+    /** Returns the entity whose default id a document has, or else the one that its metadata names, if that is valid. */
+    @Nullable
+    EntityRef entity(DocumentAddress address, JsonObject metadata) {
+        String[] parts = address.id().split(":", 3);
+        if (idFunction == null && parts.length == 3) {
+            EntityRef entity =
+                    valid(DocumentEncoder.unescaped(parts[0]), DocumentEncoder.unescaped(parts[1]), parts[2]);
+            if (entity != null && id(entity).equals(address.id())) {
+                return entity;
+            }
+        }
+        return valid(metadata.getString("tenant", ""), metadata.getString("type", ""), metadata.getString("id", ""));
+    }
+
+    private @Nullable EntityRef valid(String tenant, String type, String id) {
+        try {
+            EntityRef entity = new EntityRef(tenant, type, id);
+            locate(entity); // the application's functions may accept only its own entities
+            return entity;
+        } catch (IllegalArgumentException invalid) {
+            return null;
+        }
     }
 
     boolean isAt(EntityRef entity, JsonObject hit) {

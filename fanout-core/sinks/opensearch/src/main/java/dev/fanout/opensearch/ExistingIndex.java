@@ -11,6 +11,7 @@ import dev.fanout.opensearch.RestApi.Reply;
 import jakarta.json.JsonObject;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * An index or alias that the application manages, as the only generation. The sink adds its own fields to the mapping. It
@@ -20,6 +21,8 @@ final class ExistingIndex extends Indexes {
 
     /** Keeps each request of a reset within the request timeout. */
     private static final int DELETES_PER_REQUEST = 5_000;
+
+    private static final Pattern INDEX = Pattern.compile("(?!_|\\.+$)[\\w.@-]{1,255}");
 
     private final RestApi api;
     private final String target;
@@ -33,6 +36,14 @@ final class ExistingIndex extends Indexes {
         this.target = target;
         this.keys = keys;
         this.deletions = new Deletions(api, name);
+    }
+
+    static String checkName(String indexOrAlias) {
+        if (!INDEX.matcher(indexOrAlias).matches()) {
+            throw new IllegalArgumentException("invalid index '" + FanoutException.oneLine(indexOrAlias)
+                    + "': name one index or alias, with letters, digits, '.', '-', '_' and '@'");
+        }
+        return indexOrAlias;
     }
 
     @Override

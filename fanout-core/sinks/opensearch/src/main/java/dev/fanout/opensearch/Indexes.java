@@ -116,10 +116,7 @@ sealed class Indexes permits ExistingIndex {
     /** Returns whether a pipeline or the mapping can make the stored {@code _source} differ from the sent one. */
     boolean sourceDiffers(int generation) throws InterruptedException {
         JsonObject description = description(api.send("GET", "/" + index(generation), null), index(generation));
-        JsonObject settings = object(description, "settings", "index");
-        return !object(description, "mappings", "_source").isEmpty()
-                || !settings.getString("default_pipeline", "_none").equals("_none")
-                || !settings.getString("final_pipeline", "_none").equals("_none");
+        return SourceChanges.of(description).any();
     }
 
     /** Creates a generation's index unless it exists or was replaced. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.opensearch;
 
+import dev.fanout.Audit;
+import dev.fanout.AuditedStore;
 import dev.fanout.ChildSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
@@ -33,11 +35,12 @@ import org.opensearch.client.opensearch.OpenSearchClient;
  * entity. A document that the index refuses parks its entity. An outage, throttling or an authentication error parks
  * nothing.
  *
- * <p>The sink supports rebuilds in place, blue/green rebuilds and drills, and is its own {@link Inventory}. It is
+ * <p>The sink supports rebuilds in place, blue/green rebuilds and drills, and is its own {@link Inventory} and
+ * {@link AuditedStore}, so {@link ChildSpec#audit()} compares and repairs its documents. It is
  * thread-safe and never closes the client. {@link Builder#id}, {@link Builder#routing} and {@link Builder#existingIndex}
  * fit it to an existing system.
  */
-public final class OpenSearchSink implements Projection, Inspectable<Projection>, Inventory {
+public final class OpenSearchSink implements Projection, Inspectable<Projection>, Inventory, AuditedStore {
 
     /** How often a generation that receives events checks its alias and mapping. */
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
@@ -200,6 +203,55 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         listing.remove(generation, entity);
     }
 
+    @Override
+    public AuditedStore generation(int generation) {
+        return audited(generation);
+    }
+
+    @Override
+    public String key(EntityRef entity) {
+        return encoder.keys().locate(entity).key();
+    }
+
+    @Override
+    public @Nullable String content(Event event) {
+        return encoder.content(event);
+    }
+
+    @Override
+    public boolean isEquivalent(Entry entry, String expected) {
+        return AuditedIndex.isExplained(entry, expected);
+    }
+
+    @Override
+    public List<Entry> read(List<Key> keys) throws InterruptedException {
+        return serving().read(keys);
+    }
+
+    @Override
+    public Audit.Page<Key> keys(@Nullable String position, int limit) throws InterruptedException {
+        return serving().keys(position, limit);
+    }
+
+    @Override
+    public boolean canRepair() {
+        return true;
+    }
+
+    @Override
+    public boolean repair(Repair repair) throws InterruptedException {
+        return serving().repair(repair);
+    }
+
+    private AuditedIndex serving() throws InterruptedException {
+        return audited(Math.max(0, indexes.serving()));
+    }
+
+    private AuditedIndex audited(int generation) {
+        BulkOutcomes outcomes = new BulkOutcomes(indexes.index(generation), definition);
+        return new AuditedIndex(api, indexes, generation, encoder, outcomes);
+    }
+
     /** Writes to one generation. It creates the index at most once, so a deleted index is reported, not hidden. */
     private final class Generation implements Projection {
 
@@ -292,8 +344,6 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
         /** A name has no dot, so it cannot equal an index name of another sink. */
         private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9_-]{0,199}");
-
-        private static final Pattern INDEX = Pattern.compile("(?!_|\\.+$)[\\w.@-]{1,255}");
 
         private final OpenSearchClient client;
         private final String name;
@@ -390,11 +440,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
          * @throws IllegalArgumentException if the text is not a single name
          */
         public Builder existingIndex(String indexOrAlias) {
-            if (!INDEX.matcher(indexOrAlias).matches()) {
-                throw new IllegalArgumentException("invalid index '" + FanoutException.oneLine(indexOrAlias)
-                        + "': name one index or alias, with letters, digits, '.', '-', '_' and '@'");
-            }
-            this.existingIndex = indexOrAlias;
+            this.existingIndex = ExistingIndex.checkName(indexOrAlias);
             return this;
         }
 

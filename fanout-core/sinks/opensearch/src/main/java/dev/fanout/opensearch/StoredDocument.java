@@ -80,6 +80,21 @@ record StoredDocument(JsonObject response) {
                 || isTombstone() == written.isTombstone();
     }
 
+    /** Returns whether the stamp is that of the given document. */
+    boolean isFrom(EncodedDocument written) {
+        Stamp stamp = stamp();
+        return stamp != null && stamp.gateVersion() == written.gateVersion() && stamp.checksum() == written.checksum();
+    }
+
+    /**
+     * Returns whether a document that was just created has another {@code _version} than its stamp says, because the index
+     * continued that of a recently deleted one. It would then seem changed by another writer.
+     */
+    boolean needsNewStamp(EncodedDocument created) {
+        Stamp stamp = stamp();
+        return stamp != null && isFrom(created) && stamp.documentVersion() != version();
+    }
+
     @Nullable
     JsonObject metadata() {
         return response.get("_source") instanceof JsonObject source && source.get(METADATA) instanceof JsonObject own

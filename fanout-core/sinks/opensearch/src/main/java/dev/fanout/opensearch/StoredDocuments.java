@@ -83,27 +83,63 @@ final class StoredDocuments {
     /** Returns the documents that exist, either whole or with only the sink's fields. */
     Map<EntityRef, StoredDocument> get(int generation, List<EntityRef> entities, boolean whole)
             throws InterruptedException {
-        JsonArrayBuilder addresses = JSON.createArrayBuilder();
-        entities.forEach(entity -> addresses.add(keys.address(entity)));
-        String index = indexes.index(generation);
+        List<DocumentAddress> addresses = entities.stream().map(keys::locate).toList();
+        Map<DocumentAddress, StoredDocument> stored = getAt(generation, addresses, whole);
+        Map<EntityRef, StoredDocument> found = new HashMap<>();
+        for (int i = 0; i < entities.size(); i++) {
+            StoredDocument document = stored.get(addresses.get(i));
+            if (document != null) {
+                found.put(entities.get(i), document);
+            }
+        }
+        return found;
+    }
+
+    Map<DocumentAddress, StoredDocument> getAt(int generation, List<DocumentAddress> addresses, boolean whole)
+            throws InterruptedException {
         Map<String, String> query =
                 Map.of("stored_fields", Stamp.PATH, "_source", whole ? "true" : DocumentEncoder.METADATA);
+        String index = indexes.index(generation);
+        boolean mayBeMissing = keys.sink() == null;
+        return whole
+                ? fetch(api, index, query, addresses, mayBeMissing)
+                : request(api, index, query, addresses, mayBeMissing);
+    }
+
+    /** Reads whole documents in several requests. If the index may be missing, it then counts as empty. */
+    static Map<DocumentAddress, StoredDocument> fetch(
+            RestApi api, String index, Map<String, String> query, List<DocumentAddress> addresses, boolean mayBeMissing)
+            throws InterruptedException {
+        Map<DocumentAddress, StoredDocument> found = new HashMap<>();
+        for (int from = 0; from < addresses.size(); from += DOCUMENTS_PER_REQUEST) {
+            List<DocumentAddress> part =
+                    addresses.subList(from, Math.min(addresses.size(), from + DOCUMENTS_PER_REQUEST));
+            found.putAll(request(api, index, query, part, mayBeMissing));
+        }
+        return found;
+    }
+
+    private static Map<DocumentAddress, StoredDocument> request(
+            RestApi api, String index, Map<String, String> query, List<DocumentAddress> addresses, boolean mayBeMissing)
+            throws InterruptedException {
+        JsonArrayBuilder targets = JSON.createArrayBuilder();
+        addresses.forEach(address -> targets.add(address.toJson()));
         JsonArray documents = api.send(
                         "POST",
                         "/" + index + "/_mget",
                         query,
-                        JSON.createObjectBuilder().add("docs", addresses).build())
+                        JSON.createObjectBuilder().add("docs", targets).build())
                 .require("read from " + index)
                 .getJsonArray("docs");
-        Map<EntityRef, StoredDocument> found = new HashMap<>();
-        for (int i = 0; i < entities.size(); i++) {
+        Map<DocumentAddress, StoredDocument> found = new HashMap<>();
+        for (int i = 0; i < addresses.size(); i++) {
             JsonObject document = documents.getJsonObject(i);
             Reply item = new Reply(200, document);
-            if (document.containsKey("error") && (!item.isIndexMissing() || keys.sink() != null)) {
+            if (document.containsKey("error") && !(item.isIndexMissing() && mayBeMissing)) {
                 throw new OutageException("OpenSearch could not read from " + index + ": " + item.errorType(), null);
             }
             if (document.getBoolean("found", false)) {
-                found.put(entities.get(i), new StoredDocument(document));
+                found.put(addresses.get(i), new StoredDocument(document));
             }
         }
         return found;

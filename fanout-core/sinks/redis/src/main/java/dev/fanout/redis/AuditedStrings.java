@@ -29,8 +29,8 @@ final class AuditedStrings extends AuditedEntries {
     record OwnedKeys(String prefix, Function<String, @Nullable EntityRef> function) {
 
         @Nullable
-        EntityRef entity(String key) {
-            return key.startsWith(prefix) ? RedisKeys.entityOf(function, key) : null;
+        EntityRef entity(String key, PlainValues strings) {
+            return key.startsWith(prefix) ? RedisKeys.entityOf(function, strings::key, key) : null;
         }
     }
 
@@ -110,7 +110,7 @@ final class AuditedStrings extends AuditedEntries {
                 strings.owners(usable.stream().map(strings::stateKey).toList());
         List<AuditedStore.Key> keys = new ArrayList<>();
         for (String key : usable) {
-            EntityRef entity = versioned.containsKey(key) ? null : range.entity(key);
+            EntityRef entity = versioned.containsKey(key) ? null : range.entity(key, strings);
             if (entity != null) {
                 keys.add(new AuditedStore.Key(key, entity));
             }
@@ -139,6 +139,6 @@ final class AuditedStrings extends AuditedEntries {
     }
 
     private String owns(String key, EntityRef entity) {
-        return String.valueOf(key.equals(strings.key(entity)) || (owned != null && owned.entity(key) != null));
+        return String.valueOf(key.equals(strings.key(entity)) || (owned != null && owned.entity(key, strings) != null));
     }
 }

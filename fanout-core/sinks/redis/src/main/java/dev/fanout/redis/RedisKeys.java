@@ -110,7 +110,7 @@ public final class RedisKeys implements AuditedStore {
         Audit.Page<String> page = scan.page(position, limit);
         List<Key> keys = new ArrayList<>();
         for (String id : page.items()) {
-            EntityRef owner = entityOf(entity, id);
+            EntityRef owner = entityOf(entity, key, id);
             if (owner != null) {
                 keys.add(new Key(id, owner));
             }
@@ -145,10 +145,12 @@ public final class RedisKeys implements AuditedStore {
         return entries;
     }
 
-    /** Applies the application's function to a key that any program may have written. */
-    static @Nullable EntityRef entityOf(Function<String, @Nullable EntityRef> function, String key) {
+    /** Returns the entity of a key that any program may have written, unless one of the functions rejects it. */
+    static @Nullable EntityRef entityOf(
+            Function<String, @Nullable EntityRef> inverse, Function<? super EntityRef, String> function, String key) {
         try {
-            return function.apply(key);
+            EntityRef entity = inverse.apply(key);
+            return entity == null || function.apply(entity) == null ? null : entity;
         } catch (IllegalArgumentException notAnEntity) {
             return null;
         }
