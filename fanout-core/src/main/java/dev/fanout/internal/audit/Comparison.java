@@ -153,6 +153,16 @@ final class Comparison {
                         : state.expired());
     }
 
+    /** Returns whether an entry's entity has a type that the child never receives, so that another child may own it. */
+    boolean mayBelongToAnotherChild(AuditedStore.Key key) {
+        EntityRef entity = key.entity();
+        return entity != null
+                && target != null
+                && context.audit().followsEvents()
+                && !target.entityTypes().isEmpty()
+                && !target.entityTypes().contains(entity.type());
+    }
+
     private static boolean isLiveAndApplied(@Nullable EntityState state) {
         return state != null && !state.deleted() && state.gate() >= state.version();
     }
@@ -252,6 +262,9 @@ final class Comparison {
             return new Observation(key, found, expected, store.isExpired(found) ? null : Kind.MISSING, List.of());
         }
         List<String> fields = ContentDiff.fields(wanted, actual);
+        if (!fields.isEmpty() && store.isEquivalent(found, wanted)) {
+            fields = List.of();
+        }
         return new Observation(key, found, expected, fields.isEmpty() ? null : Kind.DIFFERENT, fields);
     }
 

@@ -167,6 +167,11 @@ final class Ledger {
         for (Observation one : wrong) {
             String key = one.key().id();
             Kind kind = Objects.requireNonNull(one.kind());
+            // An edit can remove what names an entry's entity. A repair must then rewrite the entry, not remove it.
+            if (one.key().entity() == null
+                    && (found.containsKey(key) || (known.contains(key) && !cleared.contains(key)))) {
+                continue;
+            }
             if (!known.contains(key) && !found.containsKey(key)) {
                 if (stored >= Math.max(STORED_FINDINGS, cap())) {
                     unlisted.add(key);

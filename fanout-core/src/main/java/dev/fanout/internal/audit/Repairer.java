@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
-import dev.fanout.AuditedStore;
 import dev.fanout.AuditSource;
+import dev.fanout.AuditedStore;
 import dev.fanout.AuditedStore.Repair;
 import dev.fanout.Audits.Kind;
 import dev.fanout.EntityRef;
@@ -70,6 +70,11 @@ final class Repairer {
         int failures = 0;
         for (Observation one : wrong) {
             if (republished.contains(one.key()) || failures == MAX_FAILURES) {
+                continue;
+            }
+            if (one.kind() == Kind.EXCESS && comparison.mayBelongToAnotherChild(one.key())) {
+                ledger.refusal("entries of an entity type that the child does not receive were not removed, because"
+                        + " another child may own them: give each child its own store, or delete them yourself");
                 continue;
             }
             try {

@@ -43,6 +43,11 @@ record BeanStore(ProjectionDefinition definition) implements AuditedStore {
     }
 
     @Override
+    public boolean isEquivalent(Entry entry, String expected) {
+        return store().isEquivalent(entry, expected);
+    }
+
+    @Override
     public boolean isExpired(Entry entry) {
         return store().isExpired(entry);
     }
