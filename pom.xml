@@ -46,6 +46,7 @@
     <module>fanout-core/sinks/redis</module>
     <module>fanout-postgres/spring-boot-starter</module>
     <module>fanout-testkit/spring-boot</module>
+    <module>docs/examples/dual-write</module>
     <module>docs/examples/jdk-catalog</module>
     <module>docs/examples/jdk-search</module>
     <module>docs/examples/spring-shop</module>
