@@ -35,7 +35,7 @@ public record AuditDefinition(
     public static void checkAll(EngineConfig<?> config, Store<?> store) {
         config.children().forEach(child -> check(child, config, config.children(), store));
         config.shadowAudits().forEach((name, settings) -> {
-            shadow(name, settings);
+            shadow(name, settings).checkRepair();
             requireSupport(name, store);
         });
     }
@@ -52,7 +52,7 @@ public record AuditDefinition(
                     + "': rename the audit, or declare it on the child with audit(..)");
         }
         if (child.auditSettings() != null) {
-            of(child, config, children);
+            of(child, config, children).checkRepair();
             requireSupport(child.name(), store);
         }
     }
@@ -69,7 +69,7 @@ public record AuditDefinition(
         if (store == null || settings.source() == null) {
             throw refusal(name, "shadow mode has no defaults: set both source(..) and store(..)");
         }
-        return new AuditDefinition(name, settings, null, store, settings.source()).checkRepair();
+        return new AuditDefinition(name, settings, null, store, settings.source());
     }
 
     /** Resolves the audit of a child that has one. */
@@ -97,7 +97,7 @@ public record AuditDefinition(
                     "its expected values are unknown: declare latestOnly() if each event has the whole"
                             + " state, or pass a source with audit(Audit.defaults().source(..))");
         }
-        return new AuditDefinition(child.name(), settings, child, store, source).checkRepair();
+        return new AuditDefinition(child.name(), settings, child, store, source);
     }
 
     private static @Nullable AuditSource streamSource(
@@ -112,14 +112,14 @@ public record AuditDefinition(
         return source;
     }
 
-    private AuditDefinition checkRepair() {
+    /** Only checks a declaration. A framework's store may know the answer later, and the repair is then refused in the status. */
+    private void checkRepair() {
         if (settings.repairCap() > 0 && !canRepair()) {
             throw refusal(
                     name,
                     "it has repairUpTo(..), but its store cannot repair: implement repair(..) and canRepair() in "
                             + store.getClass().getName() + ", or remove repairUpTo(..)");
         }
-        return this;
     }
 
     private static StartRefusedException refusal(String name, String why) {

@@ -4,6 +4,7 @@ package dev.fanout.internal.audit;
 import dev.fanout.spi.Causes;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -11,19 +12,20 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.ObjectReader;
-import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.json.JsonFactory;
 
 /** Compares two contents: as JSON values if both are JSON, and otherwise as text. */
 final class ContentDiff {
 
     private static final int MAX_FIELDS = 20;
     private static final int MAX_PATH = 200;
-    private static final ObjectReader READER = JsonMapper.builder()
-            .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS, DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-            .build()
-            .readerFor(Object.class);
+
+    /** MUST NOT use databind, which does not link with the older jackson-annotations of Spring Boot 3.5. */
+    private static final JsonFactory JSON = new JsonFactory();
 
     private ContentDiff() {}
 
@@ -33,8 +35,8 @@ final class ContentDiff {
             return List.of();
         }
         try {
-            Object left = READER.readValue(expected);
-            Object right = READER.readValue(actual);
+            Object left = parse(expected);
+            Object right = parse(actual);
             List<String> paths = new ArrayList<>();
             if (!Objects.equals(left, right)) {
                 compare("$", left, right, paths);
@@ -43,6 +45,46 @@ final class ContentDiff {
         } catch (JacksonException | NumberFormatException notJson) {
             return List.of("$");
         }
+    }
+
+    private static @Nullable Object parse(String json) {
+        try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), json)) {
+            if (parser.nextToken() == null) {
+                throw new StreamReadException(parser, "no value");
+            }
+            Object value = read(parser);
+            if (parser.nextToken() != null) {
+                throw new StreamReadException(parser, "more than one value");
+            }
+            return value;
+        }
+    }
+
+    /** Reads the value that starts at the current token. The parser limits the depth. */
+    private static @Nullable Object read(JsonParser parser) {
+        JsonToken token = parser.currentToken();
+        if (token == JsonToken.START_OBJECT) {
+            Map<String, @Nullable Object> fields = new HashMap<>();
+            for (String name = parser.nextName(); name != null; name = parser.nextName()) {
+                parser.nextToken();
+                fields.put(name, read(parser));
+            }
+            return fields;
+        }
+        if (token == JsonToken.START_ARRAY) {
+            List<@Nullable Object> items = new ArrayList<>();
+            while (parser.nextToken() != JsonToken.END_ARRAY) {
+                items.add(read(parser));
+            }
+            return items;
+        }
+        if (token.isNumeric()) {
+            return parser.getDecimalValue();
+        }
+        if (token.isBoolean()) {
+            return parser.getBooleanValue();
+        }
+        return token == JsonToken.VALUE_NULL ? null : parser.getString();
     }
 
     private static void compare(String path, @Nullable Object expected, @Nullable Object actual, List<String> paths) {

@@ -9,10 +9,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The audited store that the engine holds in place of a projection's bean. It obtains the bean on first use. */
-record BeanStore(ProjectionDefinition definition) implements AuditedStore {
+final class BeanStore implements AuditedStore {
+
+    private final ProjectionDefinition definition;
+    private volatile boolean obtained;
+
+    BeanStore(ProjectionDefinition definition) {
+        this.definition = definition;
+    }
 
     AuditedStore store() {
         if (definition.projection().target().instance() instanceof AuditedStore store) {
+            obtained = true;
             return store;
         }
         throw definition
@@ -57,9 +65,10 @@ record BeanStore(ProjectionDefinition definition) implements AuditedStore {
         return store().generation(generation);
     }
 
+    /** Does not create the bean: the engine asks while it is built, and the bean may inject the engine. */
     @Override
     public boolean canRepair() {
-        return store().canRepair();
+        return !obtained || store().canRepair();
     }
 
     @Override
