@@ -63,6 +63,7 @@
       <properties>
         <bench.form>quick</bench.form>
         <bench.only>all</bench.only>
+        <bench.audit.sizes/>
       </properties>
       <build>
         <plugins>
@@ -85,6 +86,7 @@
               <arguments>
                 <argument>-Dorg.slf4j.simpleLogger.defaultLogLevel=warn</argument>
                 <argument>-Dbench.peers=${bench.peers}</argument>
+                <argument>-Dbench.audit.sizes=${bench.audit.sizes}</argument>
                 <argument>-classpath</argument>
                 <classpath/>
                 <argument>dev.fanout.benchmarks.Benchmarks</argument>

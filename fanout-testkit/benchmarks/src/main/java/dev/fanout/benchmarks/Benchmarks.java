@@ -28,7 +28,8 @@ public final class Benchmarks {
             new RollupFigure(),
             new RebuildFigure(),
             new DiskFigure(),
-            new DocumentsFigure());
+            new DocumentsFigure(),
+            new AuditFigure());
 
     private Benchmarks() {}
 

@@ -73,6 +73,9 @@ class BenchmarksTest {
                         "documents.latency.ratio",
                         "documents.backfill.600.ratio",
                         "documents.backfill.1k.flat",
-                        "documents.expansion.max");
+                        "documents.expansion.max",
+                        "audit.pass.600.ratio",
+                        "audit.pass.1k.flat",
+                        "audit.latency.ratio");
     }
 }

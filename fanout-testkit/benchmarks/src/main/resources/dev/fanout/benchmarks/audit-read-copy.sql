@@ -1,0 +1,2 @@
+-- The stored side of the plain loop.
+select id, document from product_copy order by id
