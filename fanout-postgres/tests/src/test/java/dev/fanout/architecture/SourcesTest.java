@@ -25,6 +25,13 @@ class SourcesTest {
 
     private static final Pattern SLEEP = Pattern.compile("Thread\\.sleep\\(|TimeUnit\\.\\w+\\.sleep\\(");
 
+    /** These classes build statements around a user's query and columns, so a file could hold no runnable statement. */
+    private static final Pattern BUILDS_SQL =
+            Pattern.compile("dev/fanout/postgres/(AuditQuery|Query(Reader|Shape|Source|Store))\\.java:");
+
+    /** The experiment's schedule, backoff and polling interval are what it measures. Its tests do not sleep. */
+    private static final String EXPERIMENT = "docs/examples/dual-write/src/main/";
+
     private static final Path ROOT = root();
 
     @Test
@@ -36,7 +43,7 @@ class SourcesTest {
                         "fanout-testkit/src/main",
                         "fanout-testkit/benchmarks/src/main",
                         "docs/examples/jdk-catalog/src/main"))
-                .isEmpty();
+                .allSatisfy((place, line) -> assertThat(place).containsPattern(BUILDS_SQL));
     }
 
     @Test
@@ -55,7 +62,7 @@ class SourcesTest {
     @Test
     void nobody_sleeps_for_luck() {
         assertThat(linesMatching(SLEEP, "fanout-core", "fanout-postgres", "fanout-testkit", "docs"))
-                .allSatisfy((place, line) -> assertThat(place).contains("SourcesTest.java"));
+                .allSatisfy((place, line) -> assertThat(place).containsAnyOf("SourcesTest.java", EXPERIMENT));
     }
 
     @Test

@@ -88,7 +88,8 @@ class StatementFilesTest {
                 "hand-create-tables",
                 "hand-create-jobs",
                 "create-hot",
-                "documents-create-tables");
+                "documents-create-tables",
+                "audit-create-copy");
     }
 
     /** Runs the files of another module that make its tables, and plans the others. */
