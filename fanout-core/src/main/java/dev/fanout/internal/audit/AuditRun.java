@@ -58,7 +58,7 @@ final class AuditRun {
     private final AuditContext context;
     private final AuditDefinition audit;
     private final Comparison comparison;
-    private final Ledger ledger;
+    private final AuditState state;
     private final Suspects suspects;
     private final RecentChanges recentChanges;
     private final Repairer repairer;
@@ -73,21 +73,21 @@ final class AuditRun {
     /** The rows that other tasks have read and the pass has not yet waited for. */
     private long debt;
 
-    AuditRun(AuditContext context, Ledger ledger, AuditedStore store, @Nullable Target target) {
+    AuditRun(AuditContext context, AuditState state, AuditedStore store, @Nullable Target target) {
         this.context = context;
         this.audit = context.audit();
-        this.ledger = ledger;
+        this.state = state;
         this.comparison = new Comparison(context, store, target);
-        this.repairer = new Repairer(context, comparison, ledger);
-        this.suspects = new Suspects(context, comparison, ledger, repairer, target);
+        this.repairer = new Repairer(context, comparison, state);
+        this.suspects = new Suspects(context, comparison, state, repairer, target);
         this.recentChanges = new RecentChanges(context, comparison, suspects, target);
-        this.pass = new PassRunner(context, comparison, ledger, suspects, repairer);
+        this.pass = new PassRunner(context, comparison, state, suspects, repairer);
     }
 
-    /** Follows the ledger to a new pass. */
+    /** Starts reading the pass that the state has begun. */
     void restartPass() {
         suspects.leavePass();
-        pass = new PassRunner(context, comparison, ledger, suspects, repairer);
+        pass = new PassRunner(context, comparison, state, suspects, repairer);
     }
 
     /** Runs the tasks that are due, and returns when the next one is. */
@@ -124,10 +124,10 @@ final class AuditRun {
 
     private long recheckFindings() throws Exception {
         int limit = Math.min(comparison.batchSize(), audit.rowsIn(audit.tick() / 10));
-        List<AuditedStore.Key> keys = ledger.storedFindings() == 0
+        List<AuditedStore.Key> keys = state.storedFindings() == 0
                 ? List.of()
                 : context.records().findingKeys(audit.name(), lastFinding, limit);
-        comparison.observe(keys).stream().filter(Observation::isRight).forEach(one -> ledger.clear(one.key()));
+        comparison.observe(keys).stream().filter(Observation::isRight).forEach(one -> state.clear(one.key()));
         lastFinding = keys.size() < limit ? null : keys.get(keys.size() - 1).id();
         debt += keys.size();
         return Math.max(audit.tick(), audit.cost(keys.size()) * 10);

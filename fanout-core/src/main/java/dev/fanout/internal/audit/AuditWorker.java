@@ -37,7 +37,7 @@ public final class AuditWorker<T> implements Worker {
     private final AuditDefinition audit;
     private final AuditRun.Task opening = new AuditRun.Task();
 
-    private @Nullable Ledger ledger;
+    private @Nullable AuditState current;
     private @Nullable AuditRun run;
     private @Nullable Target target;
     private long syncAt;
@@ -90,7 +90,7 @@ public final class AuditWorker<T> implements Worker {
                 failing = true;
                 LOG.warn("audit={} cannot store its state", audit.name(), failure);
             }
-            ledger = null;
+            current = null;
         }
         return NextStep.idleFor(config.settings().reconcileInterval());
     }
@@ -98,8 +98,8 @@ public final class AuditWorker<T> implements Worker {
     /** Saves the progress for the next owner. Without it, that owner repeats a few pages. */
     @Override
     public void finish() {
-        Ledger last = ledger;
-        ledger = null;
+        AuditState last = current;
+        current = null;
         try {
             if (last != null && leaseGuard.holds(lease)) {
                 last.sync();
@@ -110,12 +110,12 @@ public final class AuditWorker<T> implements Worker {
     }
 
     private long work() {
-        if (ledger == null || ledger.isRemoved()) {
-            ledger = new Ledger(context, lease);
+        if (current == null || current.isRemoved()) {
+            current = new AuditState(context, lease);
             run = null;
             syncAt = 0;
         }
-        Ledger state = ledger;
+        AuditState state = current;
         Layout layout = context.layout().get();
         Attachment child = audit.child() == null
                 ? null
@@ -145,7 +145,7 @@ public final class AuditWorker<T> implements Worker {
     }
 
     /** Starts a pass if one is due, and opens the store that the child writes now. */
-    private void follow(Ledger state, @Nullable Attachment child, Layout layout) {
+    private void follow(AuditState state, @Nullable Attachment child, Layout layout) {
         if (child != null && run != null && !isCurrent(child, layout)) {
             run = null;
         }

@@ -18,7 +18,7 @@ final class PassRunner {
 
     private final AuditContext context;
     private final Comparison comparison;
-    private final Ledger ledger;
+    private final AuditState state;
     private final Suspects suspects;
     private final Repairer repairer;
     private final Deque<Segment> segments = new ArrayDeque<>();
@@ -26,14 +26,14 @@ final class PassRunner {
     private Phase phase;
     private @Nullable String position;
 
-    /** Continues at the ledger's checkpoint. A repair starts again, because the cap or the source may have changed. */
-    PassRunner(AuditContext context, Comparison comparison, Ledger ledger, Suspects suspects, Repairer repairer) {
+    /** Continues at the stored checkpoint. A repair starts again, because the cap or the source may have changed. */
+    PassRunner(AuditContext context, Comparison comparison, AuditState state, Suspects suspects, Repairer repairer) {
         this.context = context;
         this.comparison = comparison;
-        this.ledger = ledger;
+        this.state = state;
         this.suspects = suspects;
         this.repairer = repairer;
-        Progress progress = ledger.progress();
+        Progress progress = state.progress();
         this.phase = progress.phase() == Phase.REPAIR ? Phase.RECHECK : progress.phase();
         this.position = progress.phase() == Phase.REPAIR ? null : progress.position();
     }
@@ -43,12 +43,12 @@ final class PassRunner {
         while (!segments.isEmpty() && segments.getFirst().openSuspects == 0) {
             Segment done = segments.removeFirst();
             if (done.nextPhase == Phase.DONE) {
-                ledger.completePass();
-                ledger.sync();
+                state.completePass();
+                state.sync();
             } else if (done.nextPhase == Phase.REPAIR) {
-                ledger.advance(Phase.REPAIR, done.nextPosition, 0, 0, Counts.NONE);
+                state.advance(Phase.REPAIR, done.nextPosition, 0, 0, Counts.NONE);
             } else {
-                ledger.advance(done.nextPhase, done.nextPosition, done.checked, done.skipped, done.unlisted);
+                state.advance(done.nextPhase, done.nextPosition, done.checked, done.skipped, done.unlisted);
             }
         }
     }
@@ -74,11 +74,11 @@ final class PassRunner {
 
     private int recheck(int limit) throws Exception {
         Comparison.Page page = findingsPage(limit);
-        page.doubtful().stream().filter(Observation::isRight).forEach(one -> ledger.clear(one.key()));
+        page.doubtful().stream().filter(Observation::isRight).forEach(one -> state.clear(one.key()));
         boolean repairs = false;
         if (page.next() == null) {
-            ledger.sync();
-            repairs = ledger.cap() > 0 && ledger.findings() > 0 && repairer.isAllowed();
+            state.sync();
+            repairs = state.cap() > 0 && state.findings() > 0 && repairer.isAllowed();
         }
         return record(new Comparison.Page(page.rows(), 0, List.of(), page.next()), repairs ? Phase.REPAIR : Phase.DONE);
     }

@@ -28,17 +28,17 @@ final class Repairer {
 
     private final AuditContext context;
     private final Comparison comparison;
-    private final Ledger ledger;
+    private final AuditState state;
 
-    Repairer(AuditContext context, Comparison comparison, Ledger ledger) {
+    Repairer(AuditContext context, Comparison comparison, AuditState state) {
         this.context = context;
         this.comparison = comparison;
-        this.ledger = ledger;
+        this.state = state;
     }
 
     /** Returns whether new findings are repaired at once. During a pass they wait, because their number is not known yet. */
     boolean isAutomatic() {
-        return ledger.progress().phase() == Phase.DONE
+        return state.progress().phase() == Phase.DONE
                 && context.audit().settings().repairCap() > 0;
     }
 
@@ -47,23 +47,23 @@ final class Repairer {
         String refusal = null;
         if (!context.audit().canRepair()) {
             refusal = "nothing was repaired, because the store does not implement AuditedStore.repair and canRepair";
-        } else if (ledger.findings() + ledger.repairedInPass() > ledger.cap()) {
+        } else if (state.findings() + state.repairedInPass() > state.cap()) {
             refusal =
-                    ledger.findings() + " findings were not repaired, because the cap is " + ledger.cap() + " per pass"
-                            + (ledger.repairedInPass() == 0
+                    state.findings() + " findings were not repaired, because the cap is " + state.cap() + " per pass"
+                            + (state.repairedInPass() == 0
                                     ? ""
-                                    : " and " + ledger.repairedInPass() + " entries were repaired already");
+                                    : " and " + state.repairedInPass() + " entries were repaired already");
         } else if (comparison.isSourceEmpty()) {
             refusal = "nothing was repaired, because the source has no rows and the repair would empty the store";
         }
-        ledger.refusal(refusal);
+        state.refusal(refusal);
         return refusal == null;
     }
 
     /** Repairs entries, and clears the findings of those that are right afterwards. */
     void repair(List<Observation> confirmed, int incarnation) throws Exception {
         List<Observation> wrong = confirmed.stream()
-                .limit(Math.max(0, ledger.cap() - ledger.repairedInPass()))
+                .limit(Math.max(0, state.cap() - state.repairedInPass()))
                 .toList();
         Set<AuditedStore.Key> republished = republish(wrong);
         Map<AuditedStore.Key, Observation> written = new LinkedHashMap<>();
@@ -73,19 +73,19 @@ final class Repairer {
                 continue;
             }
             if (one.kind() == Kind.EXCESS && comparison.mayBelongToAnotherChild(one.key())) {
-                ledger.refusal("entries of an entity type that the child does not receive were not removed, because"
+                state.refusal("entries of an entity type that the child does not receive were not removed, because"
                         + " another child may own them: give each child its own store, or delete them yourself");
                 continue;
             }
             try {
                 if (write(one, incarnation)) {
                     written.put(one.key(), one);
-                    ledger.countRepairs(1);
+                    state.countRepairs(1);
                 }
                 failures = 0;
             } catch (Exception failure) {
                 failures++;
-                ledger.refusal(Causes.storable("an entry could not be repaired: " + Throwables.text(failure)));
+                state.refusal(Causes.storable("an entry could not be repaired: " + Throwables.text(failure)));
             }
         }
         if (written.size() + republished.size() > 0) {
@@ -97,7 +97,7 @@ final class Repairer {
             boolean isRestored = after.kind() == Kind.EXCESS
                     && Objects.requireNonNull(written.get(after.key())).kind() == Kind.MISSING;
             if (after.isRight() || (isRestored && write(after, incarnation))) {
-                ledger.clear(after.key());
+                state.clear(after.key());
             }
         }
     }
@@ -119,7 +119,7 @@ final class Repairer {
         if (entities.isEmpty() || !context.call("AuditSource.republish", () -> source.republish(entities))) {
             return Set.of();
         }
-        ledger.countRepairs(keys.size());
+        state.countRepairs(keys.size());
         return Set.copyOf(keys);
     }
 

@@ -51,7 +51,7 @@ final class Suspects {
 
     private final AuditContext context;
     private final Comparison comparison;
-    private final Ledger ledger;
+    private final AuditState state;
     private final Repairer repairer;
     private final @Nullable Target target;
     private final @Nullable CatchUpTracker catchUp;
@@ -60,10 +60,10 @@ final class Suspects {
     /** Without an entity's version, a value that changes and changes back can look unchanged. More checks make that unlikely. */
     private final int checks;
 
-    Suspects(AuditContext context, Comparison comparison, Ledger ledger, Repairer repairer, @Nullable Target target) {
+    Suspects(AuditContext context, Comparison comparison, AuditState state, Repairer repairer, @Nullable Target target) {
         this.context = context;
         this.comparison = comparison;
-        this.ledger = ledger;
+        this.state = state;
         this.repairer = repairer;
         this.target = target;
         this.catchUp = target == null ? null : new CatchUpTracker(context, target);
@@ -85,7 +85,7 @@ final class Suspects {
         int rows = 0;
         for (Observation one : observations) {
             if (one.isRight()) {
-                ledger.clear(one.key());
+                state.clear(one.key());
             } else if (one.isSuspect()) {
                 Suspect suspect = byKey.computeIfAbsent(one.key().id(), id -> new Suspect(one.key()));
                 if (suspect.attempts == 0) {
@@ -129,7 +129,7 @@ final class Suspects {
         awaitSource();
         awaitChild();
         long now = context.now();
-        boolean repairs = ledger.progress().phase() == Phase.REPAIR || repairer.isAutomatic();
+        boolean repairs = state.progress().phase() == Phase.REPAIR || repairer.isAutomatic();
         int limit = Math.min(comparison.batchSize(), repairs ? REPAIRS_PER_STEP : Comparison.BATCH);
         List<AuditedStore.Key> due = byKey.values().stream()
                 .filter(suspect -> suspect.dueAt != NOT_YET && suspect.dueAt <= now)
@@ -208,7 +208,7 @@ final class Suspects {
         for (Observation one : observations) {
             Suspect suspect = suspectOf(one);
             if (one.isRight()) {
-                ledger.clear(one.key());
+                state.clear(one.key());
                 close(suspect);
             } else if (!one.isSuspect() || (one.digest() != suspect.digest && suspect.attempts == ATTEMPTS)) {
                 skip(suspect);
@@ -241,7 +241,7 @@ final class Suspects {
             }
             incarnation = survey.incarnation().no();
         }
-        Set<String> unlisted = ledger.confirm(confirmed);
+        Set<String> unlisted = state.confirm(confirmed);
         boolean repairAll = repairer.isAutomatic() && repairer.isAllowed();
         List<Observation> toRepair = new ArrayList<>();
         for (Observation one : confirmed) {

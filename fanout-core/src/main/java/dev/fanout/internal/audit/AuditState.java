@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps an audit's state between checkpoints, and writes it. Stores a bounded number of findings, and counts the others for each
  * pass.
  */
-final class Ledger {
+final class AuditState {
 
     private static final int STORED_FINDINGS = 10_000;
     private static final long HEARTBEAT = AuditRecords.STOPPED_AFTER.toNanos() / 6;
@@ -55,7 +55,7 @@ final class Ledger {
     private boolean removed;
 
     /** Loads the audit, and stores it first if it is new. */
-    Ledger(AuditContext context, Lease lease) {
+    AuditState(AuditContext context, Lease lease) {
         this.context = context;
         this.lease = lease;
         this.name = context.audit().name();
