@@ -84,7 +84,7 @@ final class AuditRun {
         this.pass = new PassRunner(context, comparison, state, suspects, repairer);
     }
 
-    /** Starts reading the pass that the state has begun. */
+    /** Starts reading the pass that {@link AuditState#startPass} has begun. */
     void restartPass() {
         suspects.leavePass();
         pass = new PassRunner(context, comparison, state, suspects, repairer);

@@ -34,6 +34,10 @@ final class AuditState {
     private static final int STORED_FINDINGS = 10_000;
     private static final long HEARTBEAT = AuditRecords.STOPPED_AFTER.toNanos() / 6;
 
+    private static final String NOTHING_COMPARABLE =
+            "the expected content of every entry is unknown: check that the source"
+                    + " and AuditedStore.content do not fail, and that the history keeps the newest events";
+
     private final AuditContext context;
     private final Lease lease;
     private final String name;
@@ -53,6 +57,7 @@ final class AuditState {
     private @Nullable String error;
     private boolean waiting;
     private boolean removed;
+    private boolean nothingComparable;
 
     /** Loads the audit, and stores it first if it is new. */
     AuditState(AuditContext context, Lease lease) {
@@ -70,6 +75,7 @@ final class AuditState {
         this.repaired = checkpoint.repaired();
         this.repairedInPass = progress.repaired();
         this.refusal = checkpoint.repairRefusal();
+        this.nothingComparable = NOTHING_COMPARABLE.equals(checkpoint.error());
     }
 
     private static Duration maxAge(AuditDefinition audit) {
@@ -205,9 +211,14 @@ final class AuditState {
         refusal = why;
     }
 
+    /** Records whether a pass had entries, but no expected content for any. The audit then fails until a pass has one. */
+    void nothingComparable(boolean nothing) {
+        nothingComparable = nothing;
+    }
+
     void condition(boolean isWaiting, @Nullable String failure) {
         waiting = isWaiting;
-        error = failure;
+        error = failure == null && nothingComparable && !isWaiting ? NOTHING_COMPARABLE : failure;
     }
 
     boolean hasUnsavedFindings() {

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads both sides of an audit in batches, and compares them. A difference in one reading proves nothing yet. */
@@ -63,8 +64,12 @@ final class Comparison {
         return batchSize;
     }
 
-    /** Looks up a page of the expected entries in the store. */
-    Page expectedPage(@Nullable String position, int limit) throws Exception {
+    /**
+     * Looks up a page of the expected entries in the store.
+     *
+     * @param compared receives the keys of those that have content there
+     */
+    Page expectedPage(@Nullable String position, int limit, Consumer<AuditedStore.Key> compared) throws Exception {
         AuditSource source = context.audit().source();
         if (source == null) {
             List<EntityState> page = context.records()
@@ -77,7 +82,8 @@ final class Comparison {
             String next = page.size() < limit
                     ? null
                     : Long.toString(page.get(page.size() - 1).no());
-            return compare(page.size(), expectations.of(List.copyOf(states.keySet()), states, Map.of()), next);
+            return compare(
+                    page.size(), expectations.of(List.copyOf(states.keySet()), states, Map.of()), next, compared);
         }
         Audit.Page<Row> page = context.call("AuditSource.rows", () -> source.rows(position, limit));
         requireProgress("AuditSource.rows", position, page);
@@ -86,10 +92,15 @@ final class Comparison {
         List<EntityRef> entities = List.copyOf(rows.keySet());
         Map<EntityRef, EntityState> states =
                 context.audit().followsEvents() ? expectations.states(entities, true) : Map.of();
-        return compare(rows.size(), expectations.of(entities, states, rows), page.next());
+        return compare(rows.size(), expectations.of(entities, states, rows), page.next(), compared);
     }
 
-    private Page compare(int rows, Map<EntityRef, Expected> expectedByEntity, @Nullable String next) throws Exception {
+    private Page compare(
+            int rows,
+            Map<EntityRef, Expected> expectedByEntity,
+            @Nullable String next,
+            Consumer<AuditedStore.Key> compared)
+            throws Exception {
         // The keys phase finds the entries of other entities. Their keys may be those of entities that do have an
         // entry.
         expectedByEntity
@@ -107,6 +118,9 @@ final class Comparison {
             if (!first.isRight()) {
                 doubtful.add(key);
             }
+            if (first.found().content() != null) {
+                compared.accept(key);
+            }
         }
         resize(keys.size(), chars);
         return new Page(
@@ -116,12 +130,17 @@ final class Comparison {
                 next);
     }
 
-    /** Looks up a page of the store's keys in the source, to find excess entries. */
-    Page keysPage(@Nullable String position, int limit) throws Exception {
+    /** Lists a page of the store's keys. */
+    Audit.Page<AuditedStore.Key> keys(@Nullable String position, int limit) throws Exception {
         Audit.Page<AuditedStore.Key> page = context.call("AuditedStore.keys", () -> store.keys(position, limit));
         requireProgress("AuditedStore.keys", position, page);
+        return page;
+    }
+
+    /** Looks up keys of the store in the source, and returns the excess entries. */
+    List<Observation> excess(List<AuditedStore.Key> listed) throws Exception {
         List<AuditedStore.Key> unexpected = new ArrayList<>();
-        for (List<AuditedStore.Key> keys : batches(page.items(), BATCH)) {
+        for (List<AuditedStore.Key> keys : batches(listed, BATCH)) {
             List<EntityRef> entities = owners(keys);
             boolean followsEvents = context.audit().followsEvents();
             Map<EntityRef, EntityState> states = followsEvents ? expectations.states(entities, false) : Map.of();
@@ -135,10 +154,9 @@ final class Comparison {
                 }
             }
         }
-        List<Observation> excess = observe(unexpected).stream()
+        return observe(unexpected).stream()
                 .filter(one -> one.kind() == Kind.EXCESS)
                 .toList();
-        return new Page(page.items().size(), excess.size(), excess, page.next());
     }
 
     /** Returns whether an entity that has lost old events belongs to another stream, or is rejected by the filters now. */
@@ -161,6 +179,22 @@ final class Comparison {
                 && context.audit().followsEvents()
                 && !target.entityTypes().isEmpty()
                 && !target.entityTypes().contains(entity.type());
+    }
+
+    /** Returns whether an entity of another type has the same id and the same key, and should have an entry. */
+    boolean isKeyOfAnotherType(AuditedStore.Key key) throws Exception {
+        EntityRef entity = key.entity();
+        if (entity == null || target == null) {
+            return false;
+        }
+        List<EntityRef> others = target.entityTypes().stream()
+                .filter(type -> !type.equals(entity.type()))
+                .map(type -> new EntityRef(entity.tenant(), type, entity.id()))
+                .toList();
+        Map<EntityRef, Expected> expected = expectations.read(others);
+        expected.values().removeIf(one -> one.known() && one.content() == null);
+        return keysOf(List.copyOf(expected.keySet())).stream()
+                .anyMatch(other -> other.id().equals(key.id()));
     }
 
     private static boolean isLiveAndApplied(@Nullable EntityState state) {

@@ -37,6 +37,14 @@ record Expected(
         return state == null ? 0 : state.gate();
     }
 
+    boolean isParked() {
+        return state != null && state.parked();
+    }
+
+    boolean isErased() {
+        return event != null && event.erased();
+    }
+
     /** Returns whether the child has applied the entity's newest event. */
     boolean isApplied() {
         return state != null && state.gate() >= state.version();

@@ -4,7 +4,6 @@ package dev.fanout.internal.audit;
 import dev.fanout.AuditedStore;
 import dev.fanout.AuditedStore.Entry;
 import dev.fanout.Audits.Kind;
-import dev.fanout.spi.internal.AuditRecords.EntityState;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,9 +14,13 @@ import org.jspecify.annotations.Nullable;
  * @param kind how it differs; null if it is right, or its expected content is unknown
  */
 record Observation(
-        AuditedStore.Key key, Entry found, Expected expected, @Nullable Kind kind, List<String> fields) {
+        AuditedStore.Key key,
+        Entry found,
+        Expected expected,
+        @Nullable Kind kind,
+        List<String> fields) {
 
-    private static final long FNV_OFFSET = 0xcbf29ce484222325L;
+    static final long FNV_OFFSET = 0xcbf29ce484222325L;
     private static final long FNV_PRIME = 0x100000001b3L;
 
     boolean isRight() {
@@ -26,8 +29,7 @@ record Observation(
 
     /** Returns whether the entry is wrong for another reason than a parked event. */
     boolean isSuspect() {
-        EntityState state = expected.state();
-        return kind != null && (state == null || !state.parked());
+        return kind != null && !expected.isParked();
     }
 
     /** Returns a hash of both sides. It includes their versions, so a value that changes and changes back differs. */
@@ -37,7 +39,8 @@ record Observation(
         return add(add(add(hash, expected.content()), found.content()), found.revision());
     }
 
-    private static long add(long start, @Nullable String text) {
+    /** Continues an FNV-1a hash with a text. */
+    static long add(long start, @Nullable String text) {
         long hash = (start ^ (text == null ? -1 : text.length())) * FNV_PRIME;
         for (int i = 0; text != null && i < text.length(); i++) {
             hash = (hash ^ text.charAt(i)) * FNV_PRIME;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
+import dev.fanout.Audit;
 import dev.fanout.AuditedStore;
 import dev.fanout.spi.internal.AuditRecords.Counts;
 import dev.fanout.spi.internal.AuditRecords.Phase;
@@ -11,7 +12,12 @@ import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the phases of a pass, one page at a time. It reads ahead of the checkpoint while suspects wait. */
+/**
+ * Runs the phases of a pass, one page at a time. It reads ahead of the checkpoint while suspects wait.
+ *
+ * <p>The keys phase first lists the store's keys into {@link KeyChecksums}. Only if those differ does it list the keys again, and
+ * look up some of them in the source. A pass that continues at a checkpoint has no checksums, and looks up all keys.
+ */
 final class PassRunner {
 
     private static final long PAGE_TIME = Duration.ofMillis(250).toNanos();
@@ -22,9 +28,16 @@ final class PassRunner {
     private final Suspects suspects;
     private final Repairer repairer;
     private final Deque<Segment> segments = new ArrayDeque<>();
+    private final @Nullable KeyChecksums checksums;
 
     private Phase phase;
     private @Nullable String position;
+    private boolean isListed;
+    private boolean anyKnown;
+    private boolean anyUnknown;
+
+    /** The position of the first listing. MUST NOT become a checkpoint, because the keys before it are not judged yet. */
+    private @Nullable String listedUpTo;
 
     /** Continues at the stored checkpoint. A repair starts again, because the cap or the source may have changed. */
     PassRunner(AuditContext context, Comparison comparison, AuditState state, Suspects suspects, Repairer repairer) {
@@ -36,6 +49,7 @@ final class PassRunner {
         Progress progress = state.progress();
         this.phase = progress.phase() == Phase.REPAIR ? Phase.RECHECK : progress.phase();
         this.position = progress.phase() == Phase.REPAIR ? null : progress.position();
+        this.checksums = phase == Phase.EXPECTED && position == null ? new KeyChecksums() : null;
     }
 
     /** Moves the checkpoint behind the pages whose suspects are judged. */
@@ -64,12 +78,49 @@ final class PassRunner {
     int step() throws Exception {
         int limit = Math.min(comparison.batchSize(), context.audit().rowsIn(PAGE_TIME));
         return switch (phase) {
-            case EXPECTED -> record(comparison.expectedPage(position, limit), Phase.KEYS);
-            case KEYS -> record(comparison.keysPage(position, context.audit().rowsIn(PAGE_TIME)), Phase.RECHECK);
+            case EXPECTED -> compareExpected(limit);
+            case KEYS -> findExcess(context.audit().rowsIn(PAGE_TIME));
             case RECHECK -> recheck(limit);
             case REPAIR -> record(findingsPage(limit), Phase.DONE);
             case DONE -> 0;
         };
+    }
+
+    private int compareExpected(int limit) throws Exception {
+        Comparison.Page page =
+                comparison.expectedPage(position, limit, checksums == null ? key -> {} : checksums::addCompared);
+        List<Expected> unknown = page.doubtful().stream()
+                .map(Observation::expected)
+                .filter(one -> !one.known())
+                .toList();
+        anyKnown |= page.checked() > unknown.size();
+        anyUnknown |= unknown.stream().anyMatch(one -> !one.isParked());
+        // A pass that continues at a checkpoint has not seen the earlier pages, so it can only end the failure.
+        if (anyKnown || (page.next() == null && checksums != null)) {
+            state.nothingComparable(anyUnknown && !anyKnown);
+        }
+        return record(page, Phase.KEYS);
+    }
+
+    /** A key that is only listed costs half a row, so both listings together cost one. */
+    private int findExcess(int limit) throws Exception {
+        Audit.Page<AuditedStore.Key> page =
+                comparison.keys(checksums == null || isListed ? position : listedUpTo, limit);
+        int listed = page.items().size();
+        if (checksums != null && !isListed) {
+            page.items().forEach(checksums::addListed);
+            listedUpTo = page.next();
+            isListed = listedUpTo == null;
+            return isListed && checksums.isBalanced()
+                    ? record(new Comparison.Page(listed / 2, 0, List.of(), null), Phase.RECHECK)
+                    : Math.max(1, listed / 2);
+        }
+        List<AuditedStore.Key> keys = page.items().stream()
+                .filter(key -> checksums == null || checksums.differsAt(key))
+                .toList();
+        List<Observation> excess = comparison.excess(keys);
+        return record(
+                new Comparison.Page((listed + keys.size()) / 2, excess.size(), excess, page.next()), Phase.RECHECK);
     }
 
     private int recheck(int limit) throws Exception {
@@ -84,7 +135,8 @@ final class PassRunner {
     }
 
     private Comparison.Page findingsPage(int limit) throws Exception {
-        List<AuditedStore.Key> keys = context.records().findingKeys(context.audit().name(), position, limit);
+        List<AuditedStore.Key> keys =
+                context.records().findingKeys(context.audit().name(), position, limit);
         String next = keys.size() < limit ? null : keys.get(keys.size() - 1).id();
         return new Comparison.Page(keys.size(), 0, comparison.observe(keys), next);
     }

@@ -48,11 +48,10 @@ final class Repairer {
         if (!context.audit().canRepair()) {
             refusal = "nothing was repaired, because the store does not implement AuditedStore.repair and canRepair";
         } else if (state.findings() + state.repairedInPass() > state.cap()) {
-            refusal =
-                    state.findings() + " findings were not repaired, because the cap is " + state.cap() + " per pass"
-                            + (state.repairedInPass() == 0
-                                    ? ""
-                                    : " and " + state.repairedInPass() + " entries were repaired already");
+            refusal = state.findings() + " findings were not repaired, because the cap is " + state.cap() + " per pass"
+                    + (state.repairedInPass() == 0
+                            ? ""
+                            : " and " + state.repairedInPass() + " entries were repaired already");
         } else if (comparison.isSourceEmpty()) {
             refusal = "nothing was repaired, because the source has no rows and the repair would empty the store";
         }
@@ -78,7 +77,10 @@ final class Repairer {
                 continue;
             }
             try {
-                if (write(one, incarnation)) {
+                if (comparison.isKeyOfAnotherType(one.key())) {
+                    state.refusal("entries were not repaired, because entities of two types have the same key: override"
+                            + " AuditedStore.key, and include the type");
+                } else if (write(one, incarnation)) {
                     written.put(one.key(), one);
                     state.countRepairs(1);
                 }
@@ -109,7 +111,9 @@ final class Repairer {
             return Set.of();
         }
         boolean canWrite = comparison.store().canRepair();
+        // A new event would bring back an erased entity whose rows remain.
         List<AuditedStore.Key> keys = wrong.stream()
+                .filter(one -> !one.expected().isErased())
                 .filter(one -> one.expected().unpublished()
                         || (!canWrite && one.expected().state() != null))
                 .map(Observation::key)

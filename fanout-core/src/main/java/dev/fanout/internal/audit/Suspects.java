@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
-import dev.fanout.AuditedStore;
 import dev.fanout.AuditSource;
+import dev.fanout.AuditedStore;
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.internal.AuditRecords.Phase;
@@ -60,7 +60,8 @@ final class Suspects {
     /** Without an entity's version, a value that changes and changes back can look unchanged. More checks make that unlikely. */
     private final int checks;
 
-    Suspects(AuditContext context, Comparison comparison, AuditState state, Repairer repairer, @Nullable Target target) {
+    Suspects(
+            AuditContext context, Comparison comparison, AuditState state, Repairer repairer, @Nullable Target target) {
         this.context = context;
         this.comparison = comparison;
         this.state = state;

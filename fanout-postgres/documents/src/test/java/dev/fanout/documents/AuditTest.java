@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Audit;
 import dev.fanout.AuditedStore;
 import dev.fanout.Audits;
+import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.postgres.AuditQuery;
 import dev.fanout.postgres.PostgresStore;
@@ -146,6 +147,38 @@ class AuditTest {
             node.documents.refresh(List.of(4));
 
             assertThat(pass(node.fanout)).containsExactly("DIFFERENT 5 [$]");
+        }
+    }
+
+    @Test
+    void finds_documents_that_an_aggregate_over_other_rows_has_changed() {
+        database.execute("create table item (id int primary key, n int); insert into item values (1, 1), (2, 1)");
+        Documents shares = Documents.of("product")
+                .query("select id, jsonb_build_object('total', (select sum(n) from item)) as document from item")
+                .table("item", "id")
+                .installTriggers();
+        try (Node node = new Node(pool, shares, QUICK.store(table())).settled()) {
+            database.execute("update item set n = 5 where id = 1");
+            node.applied();
+
+            assertThat(pass(node.fanout)).containsExactly("DIFFERENT 2 [$.total]");
+        }
+    }
+
+    @Test
+    void a_repair_does_not_publish_an_erased_document_again() {
+        AuditedStore readOnly = AuditQuery.of(pool, "product", "table store").store();
+        try (Node node = new Node(pool, Shop.documents(), QUICK.store(readOnly)).settled()) {
+            node.fanout.erase(EntityRef.of("product", "1"));
+            node.applied();
+            database.execute("insert into store values ('1', '{}')");
+            assertThat(pass(node.fanout)).containsExactly("EXCESS 1 []");
+
+            await(node.fanout, node.fanout.audits().repair("store", 1));
+            node.applied();
+
+            assertThat(Node.stored(database)).containsEntry("1", "{}");
+            assertThat(node.problemKinds()).contains("audit_repair_refused");
         }
     }
 

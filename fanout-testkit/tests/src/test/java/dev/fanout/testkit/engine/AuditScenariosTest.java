@@ -32,8 +32,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AuditScenariosTest extends VirtualScene {
 
@@ -50,13 +53,17 @@ class AuditScenariosTest extends VirtualScene {
         private Runnable beforeRepair = () -> {};
         private boolean down;
         private long reads;
+        private long listings;
+        private boolean repeatsKeys;
 
         @Override
         public Outcome apply(Event event) {
             if (poison.contains(event.entity().id())) {
                 return Outcome.park("poison");
             }
-            values.compute(event.entity().id(), (id, old) -> event.deleted() ? null : event.payload().json());
+            values.compute(
+                    event.entity().id(),
+                    (id, old) -> event.deleted() ? null : event.payload().json());
             return Outcome.applied();
         }
 
@@ -71,12 +78,22 @@ class AuditScenariosTest extends VirtualScene {
                 throw new IllegalStateException("connection refused");
             }
             reads += keys.size();
-            return keys.stream().map(key -> new Entry(key.id(), values.get(key.id()))).toList();
+            return keys.stream()
+                    .map(key -> new Entry(key.id(), values.get(key.id())))
+                    .toList();
         }
 
         @Override
         public Audit.Page<Key> keys(@Nullable String position, int limit) {
-            return page(values, position, limit, id -> new Key(id, asset(id)));
+            listings++;
+            Audit.Page<Key> page = page(values, position, limit, id -> new Key(id, asset(id)));
+            return repeatsKeys
+                    ? new Audit.Page<>(
+                            page.items().stream()
+                                    .flatMap(key -> Stream.of(key, key))
+                                    .toList(),
+                            page.next())
+                    : page;
         }
 
         @Override
@@ -87,7 +104,8 @@ class AuditScenariosTest extends VirtualScene {
         @Override
         public boolean repair(Repair repair) {
             beforeRepair.run();
-            boolean unchanged = Objects.equals(values.get(repair.key().id()), repair.found().content());
+            boolean unchanged =
+                    Objects.equals(values.get(repair.key().id()), repair.found().content());
             if (unchanged) {
                 values.compute(repair.key().id(), (id, old) -> repair.content());
             }
@@ -97,6 +115,7 @@ class AuditScenariosTest extends VirtualScene {
 
     private static final class Table implements AuditSource {
         private final NavigableMap<String, String> rows = new TreeMap<>();
+        private long lookups;
 
         @Override
         public Audit.Page<Row> rows(@Nullable String position, int limit) {
@@ -105,12 +124,19 @@ class AuditScenariosTest extends VirtualScene {
 
         @Override
         public List<Row> read(List<EntityRef> entities) {
-            return entities.stream().filter(one -> rows.containsKey(one.id())).map(one -> new Row(one, rows.get(one.id()))).toList();
+            lookups += entities.size();
+            return entities.stream()
+                    .filter(one -> rows.containsKey(one.id()))
+                    .map(one -> new Row(one, rows.get(one.id())))
+                    .toList();
         }
     }
 
-    private static <E> Audit.Page<E> page(NavigableMap<String, String> map, @Nullable String after, int limit, Function<String, E> item) {
-        List<String> ids = map.tailMap(after == null ? "" : after, false).keySet().stream().limit(limit).toList();
+    private static <E> Audit.Page<E> page(
+            NavigableMap<String, String> map, @Nullable String after, int limit, Function<String, E> item) {
+        List<String> ids = map.tailMap(after == null ? "" : after, false).keySet().stream()
+                .limit(limit)
+                .toList();
         return new Audit.Page<>(ids.stream().map(item).toList(), ids.size() < limit ? null : ids.get(limit - 1));
     }
 
@@ -119,7 +145,8 @@ class AuditScenariosTest extends VirtualScene {
     }
 
     private FanoutBuilder<MemoryTransaction> builder() {
-        return Fanout.builder(connect()).stream("assets", s -> s.entities("asset").partitions(2));
+        return Fanout.builder(connect()).stream(
+                "assets", s -> s.entities("asset").partitions(2));
     }
 
     private Fanout<MemoryTransaction> start(UnaryOperator<ChildSpec<MemoryTransaction>> child) {
@@ -203,9 +230,10 @@ class AuditScenariosTest extends VirtualScene {
 
     @Test
     void a_delay_and_the_filter_of_a_parent_cause_no_finding_and_hide_none() {
-        Fanout<MemoryTransaction> fanout = started(builder()
-                .stream("saved", s -> s)
-                .child("forward", c -> c.of("assets").filter(Filter.type("saved")).delay(Duration.ofSeconds(20)).stream("saved"))
+        Fanout<MemoryTransaction> fanout = started(builder().stream("saved", s -> s)
+                .child(
+                        "forward",
+                        c -> c.of("assets").filter(Filter.type("saved")).delay(Duration.ofSeconds(20)).stream("saved"))
                 .child(NAME, c -> c.of("saved").projection(store).latestOnly().audit(BRISK)));
         save(fanout, 1, "a");
         commit(fanout, Append.to(asset("a")).eventJson("viewed", "7"));
@@ -214,7 +242,9 @@ class AuditScenariosTest extends VirtualScene {
 
         store.values.putAll(Map.of("a", "7", "b", "7"));
         pass(fanout);
-        assertThat(fanout.audits().findings(NAME, 9)).extracting(Finding::kind).containsExactlyInAnyOrder(Kind.DIFFERENT, Kind.EXCESS);
+        assertThat(fanout.audits().findings(NAME, 9))
+                .extracting(Finding::kind)
+                .containsExactlyInAnyOrder(Kind.DIFFERENT, Kind.EXCESS);
     }
 
     @Test
@@ -235,7 +265,8 @@ class AuditScenariosTest extends VirtualScene {
 
     @Test
     void a_row_without_an_event_is_repaired_unless_its_entity_is_erased() {
-        Fanout<MemoryTransaction> fanout = start(c -> c.audit(BRISK.source(table).repairUpTo(5)));
+        Fanout<MemoryTransaction> fanout =
+                start(c -> c.audit(BRISK.source(table).repairUpTo(5)));
         save(fanout, 1, "a", "b", "erased");
         fanout.erase(asset("erased"));
         table.rows.putAll(Map.of("a", "2", "new", "3"));
@@ -289,6 +320,80 @@ class AuditScenariosTest extends VirtualScene {
         assertThat(store.reads).isLessThan(1_300);
     }
 
+    private void fillBothSides(int entries) {
+        for (int i = 0; i < entries; i++) {
+            table.rows.put("a" + i, "1");
+        }
+        store.values.putAll(table.rows);
+    }
+
+    @Test
+    void a_pass_looks_up_only_the_keys_that_may_be_excess() {
+        fillBothSides(1_000);
+        Fanout<MemoryTransaction> fanout = shadow(BRISK.interval(HOUR));
+        assertThat(await(fanout, 1).findings()).isZero();
+        assertThat(table.lookups).isZero();
+
+        store.values.put("excess", "1");
+        store.values.remove("a1");
+        assertThat(pass(fanout)).extracting(Summary::missing, Summary::excess).containsExactly(1L, 1L);
+        assertThat(table.lookups).isLessThan(200);
+    }
+
+    @Test
+    void repeated_keys_hide_no_excess_entry() {
+        fillBothSides(100);
+        store.values.put("excess", "1");
+        store.repeatsKeys = true;
+
+        assertThat(await(shadow(BRISK.interval(HOUR)), 1))
+                .extracting(Summary::findings, Summary::excess)
+                .containsExactly(1L, 1L);
+    }
+
+    /** A listing has 21 pages, so the node stops before the first, within it, at its end, or within the second. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 10, 21, 24, 38})
+    void a_restart_within_a_pass_hides_no_excess_entry(int pagesListed) {
+        fillBothSides(100);
+        store.values.putAll(Map.of("a", "1", "a5x", "1", "z", "1"));
+        Audit slow = BRISK.rowsPerSecond(20).interval(HOUR);
+        Fanout<MemoryTransaction> first = shadow(slow);
+        time.passUntil(() -> store.reads >= 50 && store.listings >= pagesListed, MINUTE);
+        assertThat(summary(first).lastPass()).isEmpty();
+        first.close();
+
+        assertThat(await(shadow(slow), 1).excess()).isEqualTo(3);
+    }
+
+    @Test
+    void an_audit_that_can_compare_nothing_fails_until_it_can() {
+        table.rows.put("a", null);
+        store.values.put("a", "1");
+        Fanout<MemoryTransaction> first = shadow(BRISK.interval(HOUR));
+        assertThat(await(first, 1).error().orElseThrow()).contains("every entry is unknown");
+        first.close();
+        Fanout<MemoryTransaction> second = shadow(BRISK.interval(HOUR));
+        time.pass(MINUTE);
+        assertThat(problems(second)).contains("audit_failing");
+
+        table.rows.put("b", "1");
+        assertThat(pass(second).error()).isEmpty();
+    }
+
+    @Test
+    void a_key_that_entities_of_two_types_share_is_not_repaired() {
+        Fanout<MemoryTransaction> fanout = started(Fanout.builder(connect()).stream(
+                        "assets", s -> s.entities("asset", "folder"))
+                .child(NAME, c -> c.of("assets").projection(store).latestOnly().audit(BRISK.repairUpTo(5))));
+        commit(fanout, Append.to("folder", "a").eventJson("saved", "1"));
+        time.pass(MINUTE);
+
+        assertThat(pass(fanout).repairRefusal().orElseThrow()).contains("two types have the same key");
+        assertThat(summary(fanout).repaired()).isZero();
+        assertThat(store.values).containsEntry("a", "1");
+    }
+
     @Test
     void findings_beyond_the_stored_ones_are_counted() {
         for (int i = 0; i < 10_500; i++) {
@@ -324,9 +429,19 @@ class AuditScenariosTest extends VirtualScene {
     @Test
     void what_cannot_be_audited_is_refused() {
         assertThatThrownBy(() -> start(ChildSpec::audit)).hasMessageContaining("latestOnly()");
-        assertThatThrownBy(() -> builder().child(NAME, c -> c.of("assets").queue().audit()).build()).hasMessageContaining("has no store");
-        assertThatThrownBy(() -> builder().child(NAME, c -> c.of("assets").projection(event -> Outcome.applied()).audit()).build())
+        assertThatThrownBy(() -> builder()
+                        .child(NAME, c -> c.of("assets").queue().audit())
+                        .build())
+                .hasMessageContaining("has no store");
+        assertThatThrownBy(() -> builder()
+                        .child(
+                                NAME,
+                                c -> c.of("assets")
+                                        .projection(event -> Outcome.applied())
+                                        .audit())
+                        .build())
                 .hasMessageContaining("implement AuditedStore");
-        assertThatThrownBy(() -> builder().audit(NAME, BRISK.store(store)).build()).hasMessageContaining("source(..)");
+        assertThatThrownBy(() -> builder().audit(NAME, BRISK.store(store)).build())
+                .hasMessageContaining("source(..)");
     }
 }
