@@ -107,7 +107,9 @@ final class Expectations {
             return ofEvents(state, applied);
         }
         String value = row == null ? null : row.value();
-        if (row != null && value == null) {
+        // A tombstone that a history window has removed may have been an erasure.
+        boolean mayBeErased = state != null && state.deleted() && state.pruned();
+        if (row != null && (value == null || mayBeErased)) {
             return Expected.unknown(state);
         }
         long gate = state == null ? 0 : state.gate();

@@ -18,6 +18,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Status;
@@ -275,6 +276,25 @@ class AuditScenariosTest extends VirtualScene {
 
         assertThat(store.values).isEqualTo(Map.of("a", "2", "new", "3"));
         assertThat(problems(fanout)).isEmpty();
+    }
+
+    @Test
+    void a_repair_does_not_restore_an_erased_entity_whose_tombstone_has_expired() {
+        Fanout<MemoryTransaction> fanout = started(Fanout.builder(connect())
+                .stream("assets", s -> s.entities("asset").partitions(1).retention(HOUR).history(HistoryPolicy.window(HOUR)))
+                .child(NAME, c -> c.of("assets").projection(store).audit(BRISK.interval(HOUR).source(table).repairUpTo(5))));
+        save(fanout, 1, "erased");
+        fanout.erase(asset("erased"));
+        for (int i = 0; i < 20 && !fanout.history(asset("erased")).events().isEmpty(); i++) {
+            save(fanout, i, "a");
+            time.pass(MINUTE.multipliedBy(20));
+        }
+        assertThat(fanout.history(asset("erased")).events()).isEmpty();
+
+        Summary summary = pass(fanout);
+
+        assertThat(store.values).containsOnlyKeys("a");
+        assertThat(summary.lastPass().orElseThrow().skipped()).isEqualTo(1);
     }
 
     @Test
