@@ -171,14 +171,15 @@ final class Comparison {
                         : state.expired());
     }
 
-    /** Returns whether an entry's entity has a type that the child never receives, so that another child may own it. */
-    boolean mayBelongToAnotherChild(AuditedStore.Key key) {
-        EntityRef entity = key.entity();
-        return entity != null
-                && target != null
-                && context.audit().followsEvents()
-                && !target.entityTypes().isEmpty()
-                && !target.entityTypes().contains(entity.type());
+    /** Returns whether the child has never received an entry's entity or its type, so that another child may own it. */
+    boolean mayBelongToAnotherChild(Observation excess) {
+        EntityRef entity = excess.key().entity();
+        if (entity == null || target == null || !context.audit().followsEvents()) {
+            return false;
+        }
+        EntityState state = excess.expected().state();
+        return (state != null && !state.deleted() && state.gate() == 0)
+                || (!target.entityTypes().isEmpty() && !target.entityTypes().contains(entity.type()));
     }
 
     /** Returns whether an entity of another type has the same id and the same key, and should have an entry. */

@@ -71,8 +71,8 @@ final class Repairer {
             if (republished.contains(one.key()) || failures == MAX_FAILURES) {
                 continue;
             }
-            if (one.kind() == Kind.EXCESS && comparison.mayBelongToAnotherChild(one.key())) {
-                state.refusal("entries of an entity type that the child does not receive were not removed, because"
+            if (one.kind() == Kind.EXCESS && comparison.mayBelongToAnotherChild(one)) {
+                state.refusal("entries of entities that the child does not receive were not removed, because"
                         + " another child may own them: give each child its own store, or delete them yourself");
                 continue;
             }

@@ -280,9 +280,14 @@ class AuditScenariosTest extends VirtualScene {
 
     @Test
     void a_repair_does_not_restore_an_erased_entity_whose_tombstone_has_expired() {
-        Fanout<MemoryTransaction> fanout = started(Fanout.builder(connect())
-                .stream("assets", s -> s.entities("asset").partitions(1).retention(HOUR).history(HistoryPolicy.window(HOUR)))
-                .child(NAME, c -> c.of("assets").projection(store).audit(BRISK.interval(HOUR).source(table).repairUpTo(5))));
+        Fanout<MemoryTransaction> fanout = started(Fanout.builder(connect()).stream(
+                        "assets",
+                        s -> s.entities("asset").partitions(1).retention(HOUR).history(HistoryPolicy.window(HOUR)))
+                .child(
+                        NAME,
+                        c -> c.of("assets")
+                                .projection(store)
+                                .audit(BRISK.interval(HOUR).source(table).repairUpTo(5))));
         save(fanout, 1, "erased");
         fanout.erase(asset("erased"));
         for (int i = 0; i < 20 && !fanout.history(asset("erased")).events().isEmpty(); i++) {
@@ -295,6 +300,27 @@ class AuditScenariosTest extends VirtualScene {
 
         assertThat(store.values).containsOnlyKeys("a");
         assertThat(summary.lastPass().orElseThrow().skipped()).isEqualTo(1);
+    }
+
+    @Test
+    void a_repair_keeps_the_entries_of_another_child_with_the_same_store_and_entity_type() {
+        Fanout<MemoryTransaction> fanout = started(builder()
+                .child(
+                        NAME,
+                        c -> c.of("assets")
+                                .filter(Filter.type("saved"))
+                                .projection(store)
+                                .latestOnly()
+                                .audit(BRISK.repairUpTo(5)))
+                .child(
+                        "views",
+                        c -> c.of("assets").filter(Filter.type("viewed")).projection(store)));
+        save(fanout, 1, "a");
+        commit(fanout, Append.to(asset("b")).eventJson("viewed", "7"));
+        time.pass(MINUTE);
+
+        assertThat(store.values).containsOnlyKeys("a", "b");
+        assertThat(pass(fanout).repairRefusal().orElseThrow()).contains("another child");
     }
 
     @Test
