@@ -50,7 +50,8 @@ final class Application implements AutoCloseable {
             .leaseLength(Duration.ofSeconds(6))
             .checkpointInterval(Duration.ofMillis(20));
 
-    private static final Audit AUDIT = Audit.defaults().grace(Duration.ofMillis(100)).interval(Duration.ofMillis(300));
+    private static final Audit AUDIT =
+            Audit.defaults().grace(Duration.ofMillis(100)).interval(Duration.ofMillis(300));
 
     /** The stores of the projections, by the child's current name. */
     final Map<String, DerivedStore> stores = new LinkedHashMap<>();
@@ -133,7 +134,12 @@ final class Application implements AutoCloseable {
                         "orders",
                         c -> c.of(STREAM).filter(Filter.type("order.*")).selfGated(stores.get("orders")))
                 .child("eu", c -> c.of(STREAM).filter(inEurope).projection(stores.get("eu")))
-                .child("latest", c -> c.of(STREAM).latestOnly().selfGated(stores.get("latest")).audit(AUDIT.store(stores.get(AUDITED).audited(0))))
+                .child(
+                        "latest",
+                        c -> c.of(STREAM)
+                                .latestOnly()
+                                .selfGated(stores.get("latest"))
+                                .audit(AUDIT.store(stores.get(AUDITED).audited(0))))
                 .child(TOTALS, c -> c.of(STREAM).transactional(totals))
                 .child(FORWARDER, c -> c.of(STREAM).filter(Filter.type("customer.*")).stream(CHILD_STREAM))
                 .child("audit-trail", c -> c.of(CHILD_STREAM).projection(stores.get("audit-trail")))

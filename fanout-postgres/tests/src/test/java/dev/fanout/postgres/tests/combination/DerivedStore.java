@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.combination;
 
-import java.util.List;
-import dev.fanout.AuditedStore;
 import dev.fanout.Audit;
+import dev.fanout.AuditedStore;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -116,14 +116,22 @@ final class DerivedStore implements Projection, Generations<Projection> {
                 return keys.stream()
                         .map(key -> {
                             Row row = rows(generation).get(key.entity());
-                            return new Entry(key.id(), row == null || row.amount() == null ? null : row.amount().toString());
+                            return new Entry(
+                                    key.id(),
+                                    row == null || row.amount() == null
+                                            ? null
+                                            : row.amount().toString());
                         })
                         .toList();
             }
 
             @Override
             public Audit.Page<Key> keys(String position, int limit) {
-                return new Audit.Page<>(rows(generation).keySet().stream().map(entity -> new Key(key(entity), entity)).toList(), null);
+                return new Audit.Page<>(
+                        rows(generation).keySet().stream()
+                                .map(entity -> new Key(key(entity), entity))
+                                .toList(),
+                        null);
             }
 
             @Override

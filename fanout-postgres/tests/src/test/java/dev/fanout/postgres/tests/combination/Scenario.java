@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.combination;
 
-import dev.fanout.Audits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
+import dev.fanout.Audits;
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
@@ -107,11 +107,12 @@ final class Scenario implements AutoCloseable {
         awaitOracle();
         trace.add("auditing");
         long pass = fanout().audits().run(Application.AUDITED);
-        await("audit").until(() -> fanout().audits()
-                .find(Application.AUDITED)
-                .flatMap(Audits.Summary::lastPass)
-                .filter(last -> last.number() >= pass)
-                .isPresent());
+        await("audit")
+                .until(() -> fanout().audits()
+                        .find(Application.AUDITED)
+                        .flatMap(Audits.Summary::lastPass)
+                        .filter(last -> last.number() >= pass)
+                        .isPresent());
         assertThat(fanout().audits().findings(Application.AUDITED, 10)).isEmpty();
     }
 
