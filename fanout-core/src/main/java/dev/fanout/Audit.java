@@ -28,6 +28,7 @@ public final class Audit {
     private Duration grace = Duration.ofSeconds(5);
     private Duration overdueAfter = Duration.ofDays(1);
     private int repairCap;
+    private boolean allowsPartial;
     private @Nullable AuditSource source;
     private @Nullable AuditedStore store;
 
@@ -140,6 +141,22 @@ public final class Audit {
         return with(copy -> copy.repairCap = cap);
     }
 
+    /**
+     * Accepts the store's {@linkplain AuditedStore#limitations() limitations}, which otherwise show as the warning {@code
+     * audit_partial}.
+     *
+     * @param allowed whether the audit may miss those faults without a warning; the default is false
+     * @return the settings
+     */
+    public Audit allowPartial(boolean allowed) {
+        return with(copy -> copy.allowsPartial = allowed);
+    }
+
+    /** {@return whether the store's limitations are accepted} */
+    public boolean allowsPartial() {
+        return allowsPartial;
+    }
+
     /** {@return the source of the expected values, or null for the default} */
     public @Nullable AuditSource source() {
         return source;
@@ -190,6 +207,7 @@ public final class Audit {
         copy.grace = grace;
         copy.overdueAfter = overdueAfter;
         copy.repairCap = repairCap;
+        copy.allowsPartial = allowsPartial;
         copy.source = source;
         copy.store = store;
         change.accept(copy);

@@ -145,6 +145,18 @@ public interface AuditedStore {
     }
 
     /**
+     * Describes the faults that an audit cannot detect in this store as it is configured now. The audit calls this once
+     * per pass, after listing the keys. The status shows the result as the warning {@code audit_partial}, unless {@link
+     * Audit#allowPartial(boolean)} is set.
+     *
+     * @return for each limitation, what stays undetected and how to avoid that, without any content; none by default
+     * @throws Exception if the store cannot be read
+     */
+    default List<String> limitations() throws Exception {
+        return List.of();
+    }
+
+    /**
      * Returns the store of one of the projection's {@link Generations}. The audit reads the generation that the child
      * currently writes. It does not call this in shadow mode.
      *

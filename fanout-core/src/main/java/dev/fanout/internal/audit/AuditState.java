@@ -5,6 +5,7 @@ import dev.fanout.AuditedStore;
 import dev.fanout.Audits.Kind;
 import dev.fanout.Audits.Pass;
 import dev.fanout.Audits.State;
+import dev.fanout.spi.Causes;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.spi.internal.AuditRecords.Checkpoint;
@@ -54,6 +55,7 @@ final class AuditState {
     private long repaired;
     private long repairedInPass;
     private @Nullable String refusal;
+    private @Nullable String limitations;
     private @Nullable String error;
     private boolean waiting;
     private boolean removed;
@@ -75,6 +77,7 @@ final class AuditState {
         this.repaired = checkpoint.repaired();
         this.repairedInPass = progress.repaired();
         this.refusal = checkpoint.repairRefusal();
+        this.limitations = context.audit().settings().allowsPartial() ? null : checkpoint.limitations();
         this.nothingComparable = NOTHING_COMPARABLE.equals(checkpoint.error());
     }
 
@@ -211,6 +214,10 @@ final class AuditState {
         refusal = why;
     }
 
+    void limitations(List<String> descriptions) {
+        limitations = descriptions.isEmpty() ? null : Causes.storable(String.join("; ", descriptions));
+    }
+
     /** Records whether a pass had entries, but no expected content for any. The audit then fails until a pass has one. */
     void nothingComparable(boolean nothing) {
         nothingComparable = nothing;
@@ -266,7 +273,8 @@ final class AuditState {
                 repaired,
                 Duration.ofMillis(maxAge(context.audit()).toMillis()),
                 error,
-                refusal);
+                refusal,
+                limitations);
     }
 
     /** Has the database's precision, so that a stored checkpoint equals the one that was written. */

@@ -137,6 +137,13 @@ final class Comparison {
         return page;
     }
 
+    /** Returns the store's limitations, unless the application has accepted them. */
+    List<String> limitations() throws Exception {
+        return context.audit().settings().allowsPartial()
+                ? List.of()
+                : context.call("AuditedStore.limitations", store::limitations);
+    }
+
     /** Looks up keys of the store in the source, and returns the excess entries. */
     List<Observation> excess(List<AuditedStore.Key> listed) throws Exception {
         List<AuditedStore.Key> unexpected = new ArrayList<>();

@@ -128,6 +128,7 @@ final class PassRunner {
         page.doubtful().stream().filter(Observation::isRight).forEach(one -> state.clear(one.key()));
         boolean repairs = false;
         if (page.next() == null) {
+            state.limitations(comparison.limitations());
             state.sync();
             repairs = state.cap() > 0 && state.findings() > 0 && repairer.isAllowed();
         }

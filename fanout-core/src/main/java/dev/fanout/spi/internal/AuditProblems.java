@@ -6,6 +6,7 @@ import dev.fanout.Audits.Summary;
 import dev.fanout.Status;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Derives an audit's problems from its stored state, so that they show while no node runs. */
 public final class AuditProblems {
@@ -16,8 +17,9 @@ public final class AuditProblems {
      * Returns the problems of an audit.
      *
      * @param overdue whether its last complete pass is too old
+     * @param limitations what it cannot detect in its store, or null
      */
-    public static List<Status.Problem> of(Summary audit, boolean overdue) {
+    public static List<Status.Problem> of(Summary audit, boolean overdue, @Nullable String limitations) {
         String name = audit.name();
         List<Status.Problem> problems = new ArrayList<>();
         if (audit.findings() > 0) {
@@ -71,6 +73,15 @@ public final class AuditProblems {
                         "the last pass could not judge " + pass.skipped() + " of " + pass.checked() + " entries",
                         "Check that the child runs and has no parked entities, that the history keeps the newest events, and that the"
                                 + " same row always gives the same content.")));
+        if (limitations != null) {
+            problems.add(new Status.Problem(
+                    "audit_partial",
+                    name,
+                    Status.Severity.WARNING,
+                    "the audit cannot detect every fault: " + limitations,
+                    "Remove the limitation, or accept it with Audit.allowPartial(true) or the property fanout.audits."
+                            + name + ".allow-partial=true."));
+        }
         return problems;
     }
 

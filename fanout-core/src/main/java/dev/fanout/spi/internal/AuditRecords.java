@@ -116,6 +116,7 @@ public interface AuditRecords {
      * @param lastUnlisted the findings of the last complete pass that are not stored
      * @param repaired the entries repaired by all passes
      * @param maxAge the age of the last complete pass at which the audit is overdue
+     * @param limitations what the audit cannot detect in its store; null if nothing, or if that is accepted
      */
     record Checkpoint(
             boolean shadow,
@@ -126,7 +127,8 @@ public interface AuditRecords {
             long repaired,
             Duration maxAge,
             @Nullable String error,
-            @Nullable String repairRefusal) {}
+            @Nullable String repairRefusal,
+            @Nullable String limitations) {}
 
     /**
      * An audit's stored state.

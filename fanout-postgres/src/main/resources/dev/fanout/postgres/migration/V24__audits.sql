@@ -10,6 +10,7 @@ create table ${schema}.audit_run (
     state                  text        not null default 'idle',
     error                  text,
     repair_refusal         text,
+    limitations            text,
     repaired               bigint      not null default 0,
     requested_pass         bigint      not null default 0,
     requested_cap          integer     not null default 0,
@@ -56,7 +57,7 @@ select r.name, r.shadow,
        r.repaired, r.checked as progress,
        r.last_pass, r.last_pass_started_at, r.last_pass_completed_at, r.last_pass_checked, r.last_pass_skipped,
        greatest(clock_timestamp() - coalesce(r.last_pass_completed_at, r.created_at), '0') as age,
-       r.error, r.repair_refusal,
+       r.error, r.repair_refusal, r.limitations,
        clock_timestamp() - coalesce(r.last_pass_completed_at, r.created_at) > r.max_age as overdue
   from ${schema}.audit_run r
  cross join lateral (select count(*) filter (where k.kind = 'missing') as missing,

@@ -78,7 +78,9 @@ final class AuditTable {
         audits.forEach((name, row) -> {
             Summary summary = summary(name, row, now);
             problems.addAll(AuditProblems.of(
-                    summary, summary.age().compareTo(row.checkpoint().maxAge()) > 0));
+                    summary,
+                    summary.age().compareTo(row.checkpoint().maxAge()) > 0,
+                    row.checkpoint().limitations()));
         });
         return problems;
     }

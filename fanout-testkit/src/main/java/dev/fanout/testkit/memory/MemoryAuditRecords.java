@@ -107,8 +107,8 @@ final class MemoryAuditRecords implements AuditRecords {
         nodeConnection.writeAsync(() -> {
             if (database.audits.find(audit).isEmpty()) {
                 Instant now = database.clock.instant();
-                Checkpoint first =
-                        new Checkpoint(shadow, State.IDLE, Progress.NONE, null, Counts.NONE, 0, maxAge, null, null);
+                Checkpoint first = new Checkpoint(
+                        shadow, State.IDLE, Progress.NONE, null, Counts.NONE, 0, maxAge, null, null, null);
                 database.audits.put(audit, new AuditTable.AuditRow(first, now, now, 0, 0));
             }
             return true;

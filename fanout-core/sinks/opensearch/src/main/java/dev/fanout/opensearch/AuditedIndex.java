@@ -32,6 +32,8 @@ final class AuditedIndex implements AuditedStore {
     private static final List<String> ENTITY_PATHS =
             ENTITY_FIELDS.stream().map(field -> METADATA + "." + field).toList();
     private static final String DELETED_PATH = METADATA + ".deleted";
+    private static final JsonObject WITHOUT_SINK = IndexDefinition.parse("query", """
+            {"bool": {"must_not": {"exists": {"field": "fanout.sink"}}}}""");
 
     private final RestApi api;
     private final Indexes indexes;
@@ -110,6 +112,30 @@ final class AuditedIndex implements AuditedStore {
     public List<Entry> read(List<Key> wanted) throws InterruptedException {
         SourceChanges changes = SourceChanges.of(describe());
         return entries(places(wanted), changes);
+    }
+
+    @Override
+    public List<String> limitations() throws InterruptedException {
+        List<String> limitations = new ArrayList<>();
+        if (SourceChanges.of(describe()).any()) {
+            limitations.add("it does not see an edit that keeps a document's _version and stamp, because " + index
+                    + " has an ingest pipeline or a filtered _source (build the whole document in the mapper instead)");
+        }
+        long unowned = keys.sink() == null ? 0 : countUnowned();
+        if (unowned > 0) {
+            limitations.add("it does not see whether the documents that no sink has written are excess, and " + index
+                    + " has " + unowned
+                    + " (search for those without the field fanout.sink, and delete the obsolete ones)");
+        }
+        return limitations;
+    }
+
+    private long countUnowned() throws InterruptedException {
+        JsonObject query = JSON.createObjectBuilder().add("query", WITHOUT_SINK).build();
+        return api.send("POST", "/" + index + "/_count", query)
+                .require("count the documents of " + index)
+                .getJsonNumber("count")
+                .longValue();
     }
 
     @Override

@@ -234,6 +234,11 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     }
 
     @Override
+    public List<String> limitations() throws InterruptedException {
+        return serving().limitations();
+    }
+
+    @Override
     public boolean canRepair() {
         return true;
     }

@@ -15,6 +15,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Rebuilds;
+import dev.fanout.Status;
 import dev.fanout.postgres.AuditQuery;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.Drained;
@@ -131,11 +132,16 @@ class OpenSearchAuditTest {
                         "EXCESS " + sink.key(asset("gone")),
                         "EXCESS foreign",
                         "EXCESS copy?routing=x");
+        if (isExisting) {
+            assertThat(partialAuditWarnings()).singleElement().asString().contains("no sink has written", "has 2 ");
+        }
 
         assertThat(repair()).isEmpty();
         if (isExisting) {
             assertThat(send("DELETE", index, "other", null).getInt("_version")).isEqualTo(2);
+            assertThat(findings()).isEmpty();
         }
+        assertThat(partialAuditWarnings()).isEmpty();
         Map<EntityRef, String> found = server.search(name);
         found.keySet().removeIf(entity -> entity.id().startsWith("hot"));
         assertThat(found)
@@ -165,6 +171,7 @@ class OpenSearchAuditTest {
         Drained.await(fanout, LIMIT);
         startWrites();
         assertThat(findings()).isEmpty();
+        assertThat(partialAuditWarnings()).singleElement().asString().contains("ingest pipeline");
 
         fanout.rebuilds().start(CHILD, Rebuilds.Option.BESIDE);
         await().atMost(LIMIT).until(() -> !server.indexes(name).contains(name + ".g0"));
@@ -263,6 +270,13 @@ class OpenSearchAuditTest {
     private List<String> findings() {
         await().atMost(LIMIT).until(() -> fanout.audits().find(CHILD).isPresent());
         return awaitPass(fanout.audits().run(CHILD));
+    }
+
+    private List<String> partialAuditWarnings() {
+        return fanout.status().problems().stream()
+                .filter(problem -> problem.kind().equals("audit_partial"))
+                .map(Status.Problem::cause)
+                .toList();
     }
 
     private List<String> repair() {

@@ -41,6 +41,10 @@ abstract sealed class AuditedEntries permits AuditedHashes, AuditedStrings {
     /** Returns a call that replies with 1 if it has written. Null if the key is not the sink's. */
     abstract Script.@Nullable Call repairCall(Repair repair);
 
+    List<String> limitations() {
+        return List.of();
+    }
+
     final List<Entry> read(List<AuditedStore.Key> keys) {
         List<String> ids = new ArrayList<>();
         List<Script.Call> calls = new ArrayList<>();

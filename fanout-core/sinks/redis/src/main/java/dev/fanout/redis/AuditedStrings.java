@@ -102,6 +102,14 @@ final class AuditedStrings extends AuditedEntries {
         return new Audit.Page<>(keys, owned == null ? null : STRINGS);
     }
 
+    @Override
+    List<String> limitations() {
+        return owned != null
+                ? List.of()
+                : List.of("it does not see a string that another program creates among the sink's keys"
+                        + " (declare their prefix with ownsKeys(..))");
+    }
+
     /** Lists the owned strings that have no version hash. The first scan has listed the others. */
     private Audit.Page<AuditedStore.Key> ownedKeys(OwnedKeys range, String position, int limit) {
         Audit.Page<String> page = stringScan.page(position, limit);

@@ -255,6 +255,11 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
     }
 
     @Override
+    public List<String> limitations() {
+        return audited.limitations();
+    }
+
+    @Override
     public boolean canRepair() {
         return true;
     }

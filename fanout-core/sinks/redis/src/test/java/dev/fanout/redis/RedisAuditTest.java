@@ -13,6 +13,7 @@ import dev.fanout.Audits;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.Status;
 import dev.fanout.postgres.AuditQuery;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.Drained;
@@ -131,6 +132,22 @@ class RedisAuditTest {
         assertThat(sink.get(asset("stale"))).get().asString().contains("changed");
         assertThat(sink.get(asset("gone"))).isEmpty();
         assertThat(redis.keys("*foreign*")).isEmpty();
+        assertThat(partialAuditWarnings()).isEmpty();
+    }
+
+    @Test
+    void custom_keys_without_a_declared_prefix_cause_a_warning_until_that_is_allowed() {
+        RedisSink sink = RedisSink.builder(redis, "assets")
+                .key(entity -> "asset:" + entity.id())
+                .build();
+        start(sink, AUDIT);
+        assertThat(findings()).isEmpty();
+        assertThat(partialAuditWarnings()).singleElement().asString().contains("ownsKeys");
+
+        fanout.close();
+        start(sink, AUDIT.allowPartial(true));
+        assertThat(findings()).isEmpty();
+        assertThat(partialAuditWarnings()).isEmpty();
     }
 
     @Test
@@ -244,6 +261,13 @@ class RedisAuditTest {
     private List<String> findings() {
         await().atMost(LIMIT).until(() -> fanout.audits().find(CHILD).isPresent());
         return awaitPass(fanout.audits().run(CHILD));
+    }
+
+    private List<String> partialAuditWarnings() {
+        return fanout.status().problems().stream()
+                .filter(problem -> problem.kind().equals("audit_partial"))
+                .map(Status.Problem::cause)
+                .toList();
     }
 
     private List<String> repair() {

@@ -33,7 +33,7 @@ public final class AuditRows {
 
     /** Maps a row of {@code read-audit-status.sql} to the audit's problems. */
     public static List<Status.Problem> problems(ResultSet row) throws SQLException {
-        return AuditProblems.of(summary(row), row.getBoolean("overdue"));
+        return AuditProblems.of(summary(row), row.getBoolean("overdue"), row.getString("limitations"));
     }
 
     static Summary summary(ResultSet row) throws SQLException {
@@ -75,7 +75,8 @@ public final class AuditRows {
                         row.getLong("repaired"),
                         Duration.ofNanos(row.getLong("max_age") * 1_000),
                         row.getString("error"),
-                        row.getString("repair_refusal")),
+                        row.getString("repair_refusal"),
+                        row.getString("limitations")),
                 row.getLong("requested_pass"),
                 row.getInt("requested_cap"),
                 row.getLong("stored"));
@@ -125,6 +126,7 @@ public final class AuditRows {
                 .add(EventRowMapper.micros(checkpoint.maxAge()))
                 .addCause(checkpoint.error())
                 .addCause(checkpoint.repairRefusal())
+                .addCause(checkpoint.limitations())
                 .add(checkpoint.repaired())
                 .add(progress.pass())
                 .add(progress.epoch())

@@ -4,7 +4,7 @@
 select (extract(epoch from pg_catalog.clock_timestamp()) * 1000000)::bigint as now,
        (select count(*) from ${schema}.audit_finding f where f.audit = r.name) as stored,
        r.shadow, r.state, r.error, r.repair_refusal, r.repaired, r.requested_pass, r.requested_cap, r.pass, r.epoch, r.phase, r.position,
-       r.checked, r.skipped, r.repaired_in_pass, r.unlisted, r.last_unlisted,
+       r.limitations, r.checked, r.skipped, r.repaired_in_pass, r.unlisted, r.last_unlisted,
        (extract(epoch from r.max_age) * 1000000)::bigint as max_age,
        (extract(epoch from r.started_at) * 1000000)::bigint as started_at,
        (extract(epoch from r.last_pass_started_at) * 1000000)::bigint as last_pass_started_at,

@@ -3,7 +3,7 @@
 -- Writes: audit_run by primary key · Locks: that row, which keeps the audit from being removed until the commit
 update ${schema}.audit_run
    set seen_at = pg_catalog.clock_timestamp(), shadow = ?, state = ?, max_age = ?::bigint * interval '1 microsecond',
-       error = ?, repair_refusal = ?, repaired = ?, pass = ?, epoch = ?,
+       error = ?, repair_refusal = ?, limitations = ?, repaired = ?, pass = ?, epoch = ?,
        started_at = timestamptz 'epoch' + ?::bigint * interval '1 microsecond',
        phase = ?, position = ?, checked = ?, skipped = ?, repaired_in_pass = ?, unlisted = ?::bigint[], last_unlisted = ?::bigint[],
        last_pass = nullif(?::bigint, 0),

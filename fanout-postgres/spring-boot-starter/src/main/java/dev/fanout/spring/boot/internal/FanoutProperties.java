@@ -158,6 +158,7 @@ public record FanoutProperties(
      * @param grace Time for which a difference must last after the projection has caught up. By default 5 seconds.
      * @param overdueAfter Time after the interval by which the next pass must be complete. By default one day.
      * @param repairUpTo Maximum number of entries to repair per pass. By default 0, which only reports.
+     * @param allowPartial Whether to accept, without a warning, that the audit cannot detect some faults. By default false.
      */
     public record Audit(
             @DefaultValue("true") boolean enabled,
@@ -165,7 +166,8 @@ public record FanoutProperties(
             @Nullable Duration interval,
             @Nullable Duration grace,
             @Nullable Duration overdueAfter,
-            @Nullable Integer repairUpTo) {}
+            @Nullable Integer repairUpTo,
+            @Nullable Boolean allowPartial) {}
 
     /**
      * Thresholds that classify a lag.

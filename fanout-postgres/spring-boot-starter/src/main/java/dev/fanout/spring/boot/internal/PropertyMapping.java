@@ -69,6 +69,7 @@ public final class PropertyMapping {
                 .set(key + ".grace", from.grace(), Audit::grace)
                 .set(key + ".overdue-after", from.overdueAfter(), Audit::overdueAfter)
                 .set(key + ".repair-up-to", from.repairUpTo(), Audit::repairUpTo)
+                .set(key + ".allow-partial", from.allowPartial(), Audit::allowPartial)
                 .get();
     }
 

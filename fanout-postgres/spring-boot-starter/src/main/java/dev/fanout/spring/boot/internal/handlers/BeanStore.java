@@ -61,6 +61,11 @@ final class BeanStore implements AuditedStore {
     }
 
     @Override
+    public List<String> limitations() throws Exception {
+        return store().limitations();
+    }
+
+    @Override
     public AuditedStore generation(int generation) throws Exception {
         return store().generation(generation);
     }
