@@ -115,8 +115,10 @@ abstract class HistoryPolicyScenarios<T> {
 
         assertThat(append(node, saved(A).key("k")).version()).isEqualTo(3);
         assertThat(search.versions).containsEntry(A, 3L);
+        // The append has made the previous last record removable, so retention would race with the rebuild.
+        awaitVersions(node, LAST);
         rebuild(node, Rebuilds.Option.INCOMPLETE);
-        assertThat(search.versions).isEqualTo(Map.of(A, 3L, LAST, 1L));
+        assertThat(search.versions).isEqualTo(Map.of(A, 3L));
     }
 
     @Test
