@@ -156,6 +156,7 @@ class StaleResetTest extends ShelfScene {
     private final class Node implements FanoutListener {
 
         private final AtomicInteger refused = new AtomicInteger();
+        private final Thread testThread = Thread.currentThread();
         private volatile boolean sleeps;
         private volatile boolean cutOff;
         private volatile boolean beginsNothing;
@@ -180,17 +181,20 @@ class StaleResetTest extends ShelfScene {
             over.add(resource);
         }
 
-        private Object whenAwake(Call call) throws Throwable {
-            if (sleeps) {
+        /** Exempts the test's thread, which may still be inside {@code start} and must release the latch later. */
+        private void holdIfPaused() {
+            if (sleeps && !Thread.currentThread().equals(testThread)) {
                 hold(awake);
             }
+        }
+
+        private Object whenAwake(Call call) throws Throwable {
+            holdIfPaused();
             return call.proceed();
         }
 
         private Object unlessCutOff(Call call) throws Throwable {
-            if (sleeps) {
-                hold(awake);
-            }
+            holdIfPaused();
             if (cutOff || (beginsNothing && call.is("begin"))) {
                 refused.incrementAndGet();
                 throw new StoreUnavailableException("cut off", null);
