@@ -85,7 +85,7 @@ public interface FanoutListener {
      * @param child the child's name
      * @param partition the partition
      * @param event the event that failed
-     * @param cause a description of the failure
+     * @param cause a one-line summary of the failure
      */
     default void parked(String child, int partition, Event event, String cause) {}
 
@@ -108,7 +108,7 @@ public interface FanoutListener {
      * @param queue the queue's name
      * @param tenant the instance's tenant
      * @param instance the instance's id
-     * @param cause a description of the failure
+     * @param cause a one-line summary of the failure
      */
     default void instanceParked(String queue, String tenant, String instance, String cause) {}
 

@@ -74,6 +74,6 @@ class LagTest {
 
     private void report(String child, Status.Lag lag, Optional<Status.Failure> failure) {
         reports.add(child + " " + lag.events() + " "
-                + failure.map(Status.Failure::cause).orElse(""));
+                + failure.flatMap(last -> last.cause().lines().findFirst()).orElse(""));
     }
 }

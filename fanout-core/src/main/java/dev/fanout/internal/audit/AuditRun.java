@@ -2,7 +2,7 @@
 package dev.fanout.internal.audit;
 
 import dev.fanout.AuditedStore;
-import dev.fanout.internal.runtime.Throwables;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.FencedException;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class AuditRun {
                 throw fenced;
             } catch (Throwable failure) {
                 failures++;
-                error = failures < FAILURES_TO_REPORT ? null : Causes.storable(Throwables.text(failure));
+                error = failures < FAILURES_TO_REPORT ? null : Causes.storable(FailureText.summary(failure));
                 dueAt = context.now() + Math.min(MAX_BACKOFF, context.audit().tick() << Math.min(failures - 1, 10));
             }
         }

@@ -8,8 +8,8 @@ import dev.fanout.Audits.Kind;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Payload;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.internal.AuditRecords.Phase;
 import java.time.Instant;
@@ -87,7 +87,7 @@ final class Repairer {
                 failures = 0;
             } catch (Exception failure) {
                 failures++;
-                state.refusal(Causes.storable("an entry could not be repaired: " + Throwables.text(failure)));
+                state.refusal(Causes.storable("an entry could not be repaired: " + FailureText.summary(failure)));
             }
         }
         if (written.size() + republished.size() > 0) {

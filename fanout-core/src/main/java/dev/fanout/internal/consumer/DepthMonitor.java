@@ -3,6 +3,7 @@ package dev.fanout.internal.consumer;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
@@ -203,8 +204,8 @@ final class DepthMonitor {
                     queue,
                     line.tenant(),
                     line.id(),
-                    first.cause());
-            listener.itemDead(queue, line.tenant(), line.id(), first.cause());
+                    FailureText.firstLine(first.cause()));
+            listener.itemDead(queue, line.tenant(), line.id(), FailureText.firstLine(first.cause()));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.fanout.internal.consumer;
 
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.runtime.AsyncCalls;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.spi.Platform;
@@ -113,6 +114,6 @@ final class HandlerOutageReporter {
                         + " backs off and keeps the items; check what the handler depends on. Last failure: {}",
                 queue,
                 Duration.ofNanos(elapsed).toSeconds(),
-                cause);
+                FailureText.firstLine(cause));
     }
 }

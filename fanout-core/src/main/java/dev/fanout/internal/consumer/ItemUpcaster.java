@@ -6,8 +6,8 @@ import dev.fanout.ConsumerSpec;
 import dev.fanout.Event;
 import dev.fanout.Queue.Dead;
 import dev.fanout.Queue.Item;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.upcast.UnknownRevisionException;
 import dev.fanout.internal.upcast.Upcasters;
@@ -68,7 +68,7 @@ public record ItemUpcaster(String queue, Upcasters upcasters, Duration releaseDe
                 waiting.add(entity);
                 released.add(item);
             } catch (CodecException failure) {
-                itemClaimer.markDead(List.of(item), Throwables.text(failure));
+                itemClaimer.markDead(List.of(item), FailureText.full(failure));
             }
         }
         if (!released.isEmpty()) {

@@ -8,6 +8,7 @@ import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.RetryTracker.Poison;
 import dev.fanout.internal.lag.PartitionFailureBuffer;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Cursors.Advance;
@@ -114,7 +115,7 @@ public final class CursorReporter implements HangListener {
                             ? ""
                             : " entity=" + record.event().entity() + " version="
                                     + record.event().version(),
-                    description,
+                    FailureText.firstLine(description),
                     cause);
         }
         if (failedOutcome instanceof Outcome.Unknown unknown) {
@@ -201,9 +202,9 @@ public final class CursorReporter implements HangListener {
                     record.event().entity(),
                     record.event().version(),
                     one.attempts(),
-                    description);
+                    FailureText.firstLine(description));
             failed.add(new Failed(attachment, partition, description));
-            listener.parked(child, partition, record.event(), description);
+            listener.parked(child, partition, record.event(), FailureText.firstLine(description));
             waiterRegistry.parked(child, record.event().entity());
         }
     }

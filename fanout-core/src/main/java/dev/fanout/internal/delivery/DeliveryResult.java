@@ -4,7 +4,7 @@ package dev.fanout.internal.delivery;
 import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
-import dev.fanout.internal.runtime.Throwables;
+import dev.fanout.internal.runtime.FailureText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +77,7 @@ public record DeliveryResult(List<Outcome> outcomes, boolean failedAsWhole) {
         return retry.after().compareTo(MIN_RETRY_PAUSE) < 0 ? MIN_RETRY_PAUSE : retry.after();
     }
 
-    /** Describes a failure for operators. */
+    /** Describes a failure for operators. The first line is a summary. */
     public static String describe(Outcome failedOutcome) {
         if (failedOutcome instanceof Outcome.Park park) {
             return park.why();
@@ -86,7 +86,7 @@ public record DeliveryResult(List<Outcome> outcomes, boolean failedAsWhole) {
             return "unknown to this release: " + unknown.why();
         }
         return failedOutcome instanceof Outcome.Failed failed
-                ? Throwables.text(failed.cause())
+                ? FailureText.full(failed.cause())
                 : failedOutcome.toString();
     }
 

@@ -7,7 +7,7 @@ import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.State;
 import dev.fanout.internal.runtime.CallWatchdog;
-import dev.fanout.internal.runtime.Throwables;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.upcast.UnknownRevisionException;
 import dev.fanout.internal.upcast.Upcasters;
@@ -276,7 +276,7 @@ final class EnqueuePlan {
                             State.FAILING,
                             instance.change(),
                             times,
-                            Throwables.text(failure)));
+                            FailureText.full(failure)));
             recordFailure(new InstanceFilterFailure(instance, record.event(), times, false, failure));
         } else {
             block(

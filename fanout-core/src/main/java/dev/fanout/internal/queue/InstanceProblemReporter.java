@@ -3,8 +3,8 @@ package dev.fanout.internal.queue;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.Queue.State;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.spi.Queues.Behind;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class InstanceProblemReporter {
                         queue,
                         partition,
                         instance,
-                        behind.cause());
+                        FailureText.firstLine(behind.cause()));
             }
         }
     }
@@ -54,7 +54,7 @@ final class InstanceProblemReporter {
         listener.instanceFailed(
                 queue, instance.tenant(), instance.id(), filterFailure.attempts(), filterFailure.cause());
         if (filterFailure.parked()) {
-            String why = Throwables.text(filterFailure.cause());
+            String why = FailureText.summary(filterFailure.cause());
             warnThrottled(
                     "parked an entity for an instance, see Queue.parked(..)",
                     "queue={} partition={} instance={} parked entity={} version={} after attempts={}, since its function fails;"

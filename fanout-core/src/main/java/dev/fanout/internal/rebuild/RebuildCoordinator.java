@@ -5,10 +5,10 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Rebuild;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.History;
@@ -218,7 +218,7 @@ public final class RebuildCoordinator implements Worker {
         try {
             store.reset();
         } catch (Exception failure) {
-            history.blame(lease, rebuild, "the store can't be emptied: " + Throwables.text(failure));
+            history.blame(lease, rebuild, "the store can't be emptied: " + FailureText.full(failure));
             throw failure;
         }
     }
@@ -232,7 +232,7 @@ public final class RebuildCoordinator implements Worker {
                 history.blame(
                         lease,
                         rebuild,
-                        "copy " + rebuild.generation() + " can't be dropped: " + Throwables.text(failure));
+                        "copy " + rebuild.generation() + " can't be dropped: " + FailureText.full(failure));
             }
             throw failure;
         }

@@ -15,9 +15,9 @@ import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.lag.StoreProblemReporter;
 import dev.fanout.internal.runtime.ContextCalls;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclarationMapper;
@@ -112,7 +112,7 @@ public record RebuildWorkerFactory<T>(
                 },
                 failure -> cursorContext
                         .failureBuffer()
-                        .add(new Failed(attachment.no(), child.partition().partition(), Throwables.text(failure))));
+                        .add(new Failed(attachment.no(), child.partition().partition(), FailureText.full(failure))));
     }
 
     /** Reads the serving generation from the store. A detached child has one too. */

@@ -7,9 +7,9 @@ import dev.fanout.Status.Severity;
 import dev.fanout.internal.cluster.Resource.PartitionResource;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.runtime.CallWatchdog;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.Layout.Attachment;
@@ -152,7 +152,7 @@ final class StoreCheckWorker implements Worker {
                                 UNCHECKED,
                                 attachment.child(),
                                 Severity.WARNING,
-                                "cannot check whether the derived store was emptied: " + Throwables.text(failure),
+                                "cannot check whether the derived store was emptied: " + FailureText.summary(failure),
                                 "Check the connection to the derived store, and the account's permissions."),
                         INTERVAL.multipliedBy(3).plus(context.settings().handlerTimeout()));
     }

@@ -9,7 +9,7 @@ import dev.fanout.Filter;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Upcaster;
 import dev.fanout.internal.runtime.CallWatchdog;
-import dev.fanout.internal.runtime.Throwables;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.spi.LogRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -278,7 +278,7 @@ public final class Upcasters {
         } catch (Throwable failure) {
             throw new CodecException(
                     "the " + upcaster + " failed for " + event.entity() + " version " + event.version() + ": "
-                            + Throwables.text(failure),
+                            + FailureText.summary(failure),
                     failure);
         }
     }

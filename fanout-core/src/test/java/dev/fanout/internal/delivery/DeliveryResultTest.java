@@ -43,7 +43,7 @@ class DeliveryResultTest {
     @Test
     void an_exception_whose_text_fails_itself_is_told_by_its_class() {
         Outcome refusal = Outcome.failed(new Unspeakable());
-        assertThat(DeliveryResult.describe(refusal)).isEqualTo(Unspeakable.class.getName());
+        assertThat(DeliveryResult.describe(refusal)).startsWith(Unspeakable.class.getName());
     }
 
     @Test
@@ -55,7 +55,8 @@ class DeliveryResultTest {
         assertThat(FailureVerdict.isPermanent(Outcome.failed(one))).isFalse();
         assertThat(FailureVerdict.isPermanent(Outcome.failed(new Exception(new CodecException("odd", one)))))
                 .isTrue();
-        assertThat(DeliveryResult.describe(Outcome.failed(one))).isEqualTo("java.lang.Exception: one");
+        assertThat(DeliveryResult.describe(Outcome.failed(one)))
+                .startsWith("java.lang.Exception: two (wrapped in java.lang.Exception: one)");
     }
 
     @Test

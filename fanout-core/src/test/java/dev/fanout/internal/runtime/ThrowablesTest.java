@@ -87,6 +87,8 @@ class ThrowablesTest {
                 new RuntimeException(failure),
                 new IllegalStateException("order 7: " + failure.getMessage(), new RuntimeException(failure)))) {
             assertThat(Throwables.text(thrown)).contains(kept).doesNotContain(SECRET);
+            assertThat(FailureText.summary(thrown)).contains(kept).doesNotContain(SECRET);
+            assertThat(FailureText.full(thrown)).contains(kept).doesNotContain(SECRET);
             assertThat(logged("failed", thrown)).contains(kept).doesNotContain(SECRET);
         }
         assertThat(Throwables.text(new IllegalStateException("order 7: " + failure.getMessage())))

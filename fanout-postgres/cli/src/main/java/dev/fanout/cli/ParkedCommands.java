@@ -154,7 +154,7 @@ final class ParkedCommands {
             Table table = new Table("CHILD", "KEY", "ENTITIES", "SINCE", "CAUSE");
             for (String name : child == null ? session.attached() : List.of(child)) {
                 for (Children.ParkedCause group : session.fanout().children().parkedCauses(name, CAUSES)) {
-                    table.add(name, group.key(), group.entities(), group.oldest(), Text.shorten(group.example(), 200));
+                    table.add(name, group.key(), group.entities(), group.oldest(), Text.summary(group.example(), 200));
                     json.add(json(name, group));
                 }
             }
@@ -189,7 +189,7 @@ final class ParkedCommands {
                         parked.parkedAt(),
                         parked.attempts(),
                         parked.lastTriedAt(),
-                        Text.shorten(parked.cause(), 80));
+                        Text.summary(parked.cause(), 80));
             }
             lines.add("");
             lines.addAll(table.linesOr(""));
@@ -251,7 +251,7 @@ final class ParkedCommands {
                     + parked.version() + ", id " + parked.event());
             lines.add("Parked:   " + Text.time(parked.parkedAt()) + ", holding " + Text.events(parked.waiting()));
             lines.add("Attempts: " + parked.attempts() + ", the last at " + Text.time(parked.lastTriedAt()));
-            lines.add("Cause:    " + parked.cause());
+            lines.addAll(Text.labelled("Cause:    ", parked.cause()));
             event.filter(failed -> payloads)
                     .ifPresent(failed -> lines.add("Payload:  " + Json.oneLine(failed.payload())));
             lines.add("");

@@ -84,7 +84,7 @@ final class QueueCommands {
                         depth.items(),
                         depth.age(),
                         depth.dead(),
-                        Text.shorten(cause.orElse(""), 80));
+                        Text.summary(cause.orElse(""), 80));
                 json.add(Json.object(
                         "queue",
                         row.queue(),
@@ -193,7 +193,7 @@ final class QueueCommands {
                         event.version(),
                         event.type(),
                         dead.item().attempt(),
-                        Text.shorten(dead.cause(), 200),
+                        Text.summary(dead.cause(), 200),
                         payloads ? Json.oneLine(event.payload()) : "");
                 json.add(Json.object(
                         "diedAt",

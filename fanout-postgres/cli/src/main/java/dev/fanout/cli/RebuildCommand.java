@@ -113,7 +113,8 @@ final class RebuildCommand implements Action {
                                     throw new SwitchBlocked();
                                 }
                                 noted.set(true);
-                                session.output().note(rebuild.cause().orElse(""));
+                                session.output()
+                                        .note(Text.summary(rebuild.cause().orElse(""), 2_000));
                             });
                         }
                     })
@@ -217,7 +218,7 @@ final class RebuildCommand implements Action {
         lines.add("Rebuild of " + child + ": " + Text.label(rebuild.state()) + " after "
                 + Durations.format(rebuild.elapsed()) + ", " + Text.events(rebuild.applied()) + " applied, "
                 + Text.entities(rebuild.parked()) + " parked");
-        rebuild.cause().ifPresent(cause -> lines.add("  cause: " + cause));
+        rebuild.cause().ifPresent(cause -> lines.addAll(Text.labelled("  cause: ", cause)));
         if (isBlocked(session, rebuild)) {
             session.fanout().children().list().stream()
                     .filter(generation ->

@@ -131,7 +131,8 @@ final class StatusReport {
                     kind,
                     name,
                     summary,
-                    failure.map(last -> last.cause() + " (last error, at " + Text.time(last.at()) + ")")
+                    failure.map(last ->
+                                    Text.summary(last.cause(), 350) + " (last error, at " + Text.time(last.at()) + ")")
                             .orElse("no delivery has failed; " + suspect(child)),
                     failure.isPresent()
                             ? "fix the cause; delivery resumes by itself: " + session.command("watch")
@@ -218,7 +219,7 @@ final class StatusReport {
         }
         for (Problem problem : problems) {
             lines.add(problem.severity() + ": " + problem.summary());
-            lines.add("  cause: " + Text.shorten(problem.cause(), 400));
+            lines.add("  cause: " + Text.summary(problem.cause(), 400));
             lines.add("  next:  " + problem.next());
         }
         Table table =
@@ -235,7 +236,7 @@ final class StatusReport {
                     child.sum(Status.Child::parked),
                     child.owners().isEmpty() ? "-" : String.join(",", child.owners()),
                     child.currentFailure()
-                            .map(failure -> Text.time(failure.at()) + " " + Text.shorten(failure.cause(), 80))
+                            .map(failure -> Text.time(failure.at()) + " " + Text.summary(failure.cause(), 80))
                             .orElse(""));
         }
         lines.add("");

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.fanout.EntityRef;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Locale;
 
 /** Formats values for a terminal. */
@@ -64,6 +65,16 @@ final class Text {
         return text.codePointCount(0, text.length()) <= length
                 ? text
                 : text.substring(0, text.offsetByCodePoints(0, length - 3)) + "...";
+    }
+
+    /** Returns the first line of a stored cause, which summarizes it, cut to a length. */
+    static String summary(String cause, int length) {
+        return shorten(cause.lines().findFirst().orElse(""), length);
+    }
+
+    /** Returns all lines of a stored cause: the first after the label, and the others aligned with it. */
+    static List<String> labelled(String label, String cause) {
+        return List.of((label + cause.replace("\n", "\n" + " ".repeat(label.length()))).split("\n"));
     }
 
     static String label(Enum<?> constant) {

@@ -56,6 +56,7 @@ final class TraceCommand implements Action {
 
         Table children = new Table("CHILD", "STATE", "APPLIED VERSION", "CAUSE");
         List<Map<String, Object>> deliveries = new ArrayList<>();
+        List<String> causes = new ArrayList<>();
         for (Inspector.Delivery delivery : session.fanout().inspect().deliveries(entity)) {
             Optional<String> cause = delivery.state() == Inspector.Delivery.State.PARKED
                     ? session.fanout()
@@ -64,7 +65,11 @@ final class TraceCommand implements Action {
                             .map(ParkedEntity::cause)
                     : Optional.empty();
             children.add(
-                    delivery.child(), delivery.state(), delivery.appliedVersion(), Text.shorten(cause.orElse(""), 200));
+                    delivery.child(), delivery.state(), delivery.appliedVersion(), Text.summary(cause.orElse(""), 200));
+            cause.filter(text -> !text.equals(Text.summary(text, 200))).ifPresent(text -> {
+                causes.addAll(List.of("", "Parked in " + delivery.child() + ":"));
+                causes.addAll(Text.labelled("  ", text));
+            });
             deliveries.add(Json.object(
                     "child",
                     delivery.child(),
@@ -90,6 +95,7 @@ final class TraceCommand implements Action {
                 events.isEmpty()
                         ? "No delivery is known, because its events are gone."
                         : "Its events reach no child."));
+        lines.addAll(causes);
         lines.add("");
         lines.addAll(history.linesOr("Its events were pruned."));
         session.output()

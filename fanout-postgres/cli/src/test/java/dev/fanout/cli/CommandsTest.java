@@ -364,7 +364,7 @@ class CommandsTest {
             assertThat(run.out() + run.err())
                     .as(line)
                     .contains("é")
-                    .doesNotContain("\033", override, Character.toString(0x9B), "2J\n");
+                    .doesNotContain("\033", override, Character.toString(0x9B), "\n\\u009b");
         }
         assertThat(run("parked list search").out())
                 .contains("fanout parked show -- search asset $'-\\xc3\\xa9\\x1b[2J\\x0a");

@@ -152,7 +152,7 @@ final class ChildPage {
         String[] target = {"child", name, "scope", "cause", "cause", cause.key()};
         return new Model()
                 .with("key", cause.key())
-                .with("cause", cause.example())
+                .with("cause", cause.example().lines().findFirst().orElse(""))
                 .with("count", cause.entities())
                 .with("at", Formats.time(cause.oldest()))
                 .with("chosen", cause.key().equals(exchange.optional("cause")))
@@ -174,7 +174,8 @@ final class ChildPage {
                 .with("version", parked.version())
                 .with("waiting", parked.waiting())
                 .with("attempts", parked.attempts())
-                .with("cause", parked.cause())
+                .with("cause", parked.cause().lines().findFirst().orElse(""))
+                .with("fullCause", parked.cause())
                 .with("at", Formats.time(parked.parkedAt()))
                 .with("requeue", exchange.button("Requeue", "requeue", target))
                 .with("discard", exchange.button("Discard…", "discard", target));

@@ -119,7 +119,14 @@ final class Context {
 
     /** Wraps a child's failure so that the engine retries. A change must never be parked, since it affects many documents. */
     OutageException outage(RuntimeException failure) {
-        return new OutageException("documents " + name() + ": " + Failures.describe(failure), failure);
+        String message = "documents " + name() + ": " + Failures.describe(failure);
+        if (Failures.isGeneral(failure)) {
+            return new OutageException(message, failure);
+        }
+        // The engine stores the messages of causes, and this one may quote a row. It only logs suppressed exceptions.
+        OutageException outage = new OutageException(message, null);
+        outage.addSuppressed(failure);
+        return outage;
     }
 
     /**

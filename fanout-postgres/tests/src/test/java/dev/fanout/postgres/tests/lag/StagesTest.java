@@ -129,7 +129,8 @@ class StagesTest {
         append();
         awaitStuck(place());
 
-        assertThat(watched.read("select behind, last_error from fanout.lag where resource = '" + place() + "'"))
+        assertThat(watched.read("select behind, split_part(last_error, chr(10), 1) from fanout.lag where resource = '"
+                        + place() + "'"))
                 .containsExactly("1 java.lang.IllegalStateException: down");
         down = false;
         await().atMost(Engines.PATIENCE).until(() -> told.get(place()) == State.OK);

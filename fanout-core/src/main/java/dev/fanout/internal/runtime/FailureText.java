@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.runtime;
+
+import dev.fanout.CodecException;
+import dev.fanout.FanoutException;
+import dev.fanout.internal.json.JacksonExceptionRedactor;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Formats a failure for operators: a summary line, then the cause chain with the first frames of application code.
+ *
+ * <p>The summary begins with the root cause, because tables cut the line and parked entities are grouped by its
+ * beginning. Only fanout's own exceptions precede their root cause, because their messages name the remedy.
+ *
+ * <p>Every message passes {@link Throwables#text}. The causes of a decoding failure show only their class, because they
+ * quote the value that failed to convert.
+ */
+public final class FailureText {
+
+    /** Leaves room for a caller's prefix within the 4,000 characters that are stored. */
+    private static final int MAX_LENGTH = 3_700;
+
+    private static final int MAX_LEADING = 1_000;
+    private static final int MAX_TRAILING = 250;
+    private static final int MAX_EXCEPTIONS = 6;
+    private static final int MAX_FRAMES = 5;
+
+    /** The platform, and the frameworks and clients that commonly lie between a handler and the failure. */
+    private static final List<String> LIBRARIES = List.of(
+            "java.",
+            "javax.",
+            "jakarta.",
+            "jdk.",
+            "sun.",
+            "com.sun.",
+            "kotlin.",
+            "scala.",
+            "org.springframework.",
+            "org.postgresql.",
+            "com.zaxxer.",
+            "org.hibernate.",
+            "org.jooq.",
+            "org.jdbi.",
+            "org.apache.",
+            "com.fasterxml.",
+            "tools.jackson.",
+            "io.netty.",
+            "io.grpc.",
+            "io.lettuce.",
+            "io.micrometer.",
+            "redis.clients.",
+            "org.opensearch.",
+            "org.elasticsearch.",
+            "co.elastic.",
+            "software.amazon.",
+            "reactor.",
+            "okhttp3.");
+
+    private record Link(Throwable exception, String text, boolean classOnly) {}
+
+    private FailureText() {}
+
+    /** Returns one line that names the root cause and the outermost exception. */
+    public static String summary(Throwable failure) {
+        return summary(links(failure));
+    }
+
+    /** Returns the summary, followed by the cause chain and frames on further lines. */
+    public static String full(Throwable failure) {
+        List<Link> links = links(failure);
+        String summary = summary(links);
+        int omitted = Math.max(0, links.size() - MAX_EXCEPTIONS);
+        List<Link> shown = new ArrayList<>(links);
+        shown.subList(1, 1 + omitted).clear();
+
+        StringBuilder text = new StringBuilder(summary);
+        Set<StackTraceElement> seen = new HashSet<>();
+        for (int i = 0; i < shown.size(); i++) {
+            // Each exception gets a share of the remaining room, so that a huge message cannot displace the root cause.
+            int share = (MAX_LENGTH - text.length()) / (shown.size() - i);
+            int end = text.length() + share;
+            Link link = shown.get(i);
+            if (i == 1 && omitted > 0) {
+                text.append("\n(").append(omitted).append(" more in the chain)");
+            }
+            if (i > 0 || !link.text().equals(summary)) {
+                String message = link.text().lines().limit(share).collect(Collectors.joining("\n    "));
+                text.append(i == 0 ? "\n" : "\nCaused by: ").append(shortened(message, share * 2 / 3));
+            }
+            for (StackTraceElement frame : applicationFrames(link.exception())) {
+                String line = "\n  at " + format(frame);
+                if (text.length() + line.length() > end) {
+                    break;
+                }
+                if (seen.add(frame)) {
+                    text.append(line);
+                }
+            }
+        }
+        return text.toString();
+    }
+
+    /** Returns the summary line of a stored text. */
+    public static String firstLine(String text) {
+        return text.lines().findFirst().orElse("");
+    }
+
+    private static List<Link> links(Throwable failure) {
+        List<Link> links = new ArrayList<>();
+        boolean classOnly = false;
+        for (Throwable link : Throwables.chain(failure)) {
+            links.add(new Link(link, classOnly ? link.getClass().getName() : Throwables.text(link), classOnly));
+            classOnly |= link instanceof CodecException || JacksonExceptionRedactor.isJackson(link);
+        }
+        return links;
+    }
+
+    private static String summary(List<Link> links) {
+        // A wrapper without a message of its own, such as new RuntimeException(cause), adds nothing.
+        List<Link> informative = new ArrayList<>();
+        for (int i = 0; i < links.size() && !links.get(i).classOnly(); i++) {
+            Link link = links.get(i);
+            if (i + 1 == links.size() || !repeats(link, links.get(i + 1))) {
+                informative.add(link);
+            }
+        }
+        Link outer = informative.isEmpty() ? links.get(0) : informative.get(0);
+        if (informative.size() <= 1) {
+            return line(outer, MAX_LEADING);
+        }
+        Link root = informative.get(informative.size() - 1);
+        if (!(outer.exception() instanceof FanoutException)) {
+            return line(root, MAX_LEADING) + " (wrapped in " + line(outer, MAX_TRAILING) + ")";
+        }
+        String own = line(outer, MAX_LEADING);
+        String cause = line(root, MAX_TRAILING);
+        return own.contains(cause.substring(cause.indexOf(' ') + 1)) ? own : own + " (caused by " + cause + ")";
+    }
+
+    private static boolean repeats(Link wrapper, Link cause) {
+        return !cause.classOnly()
+                && wrapper.text().equals(wrapper.exception().getClass().getName() + ": " + cause.text());
+    }
+
+    private static String line(Link link, int maxLength) {
+        // Some messages begin with a line break.
+        String text = link.text().replaceFirst("^([\\w.$]++:)\\s++", "$1 ");
+        return shortened(firstLine(text), maxLength);
+    }
+
+    /** Returns the first frames above the engine's call that belong to neither a known library nor fanout. */
+    private static List<StackTraceElement> applicationFrames(Throwable exception) {
+        List<StackTraceElement> frames = new ArrayList<>();
+        for (StackTraceElement frame : stackTrace(exception)) {
+            String type = frame.getClassName();
+            boolean engine = type.startsWith("dev.fanout.") && type.contains(".internal.");
+            if (frames.size() == MAX_FRAMES
+                    || (engine && !frames.isEmpty())
+                    || type.equals(WorkerRunner.class.getName())) {
+                break;
+            }
+            boolean api = type.startsWith("dev.fanout.") && type.lastIndexOf('.') == "dev.fanout".length();
+            if (!engine && !api && LIBRARIES.stream().noneMatch(type::startsWith)) {
+                frames.add(frame);
+            }
+        }
+        return frames;
+    }
+
+    private static List<StackTraceElement> stackTrace(Throwable exception) {
+        try {
+            return Stream.of(exception.getStackTrace()).filter(Objects::nonNull).toList();
+        } catch (RuntimeException | StackOverflowError broken) {
+            return List.of();
+        }
+    }
+
+    /** Omits the class loader and module, which {@link StackTraceElement#toString} includes. */
+    private static String format(StackTraceElement frame) {
+        @Nullable String file = frame.getFileName();
+        String source = file == null ? "Unknown Source" : file;
+        return frame.getClassName() + "." + frame.getMethodName() + "(" + source
+                + (frame.getLineNumber() > 0 ? ":" + frame.getLineNumber() : "") + ")";
+    }
+
+    private static String shortened(String text, int maxLength) {
+        if (text.length() <= maxLength) {
+            return text;
+        }
+        int end = maxLength - 3;
+        return text.substring(0, Character.isHighSurrogate(text.charAt(end - 1)) ? end - 1 : end) + "...";
+    }
+}
