@@ -269,6 +269,16 @@ public interface Inspector {
         return List.of();
     }
 
+    /**
+     * Sums up the items of every attached or paused queue in one query, which is cheap enough to poll. It counts up to
+     * 100,000 items of a queue, and examines at least 1,000 of its instances.
+     *
+     * @return the statistics, ordered by name
+     */
+    default List<Queue.Statistics> queues() {
+        return List.of();
+    }
+
     /** {@return the stored streams, children and nodes} */
     Topology topology();
 

@@ -49,7 +49,7 @@ public interface Queue {
      * @param cause the filter function's failure, or null if it is not failing
      * @param lost the number of records that retention removed before the instance caught up with them. It includes
      *     records that do not match its filter, and records that it received before the queue was reattached
-     * @param discarded the number of parked events that were discarded
+     * @param discarded the number of parked events and dead items that were discarded
      */
     record Instance(
             InstanceSpec spec, State state, @Nullable String cause, long lost, long discarded) {}
@@ -106,6 +106,31 @@ public interface Queue {
      * @param age the age of the oldest item that is waiting or in flight; zero if there is none
      */
     record Depth(String tenant, String instance, long items, long dead, Duration age) {}
+
+    /**
+     * The backlog of a whole queue, from {@link Inspector#queues()}.
+     *
+     * @param queue the queue's name
+     * @param items the number of items that are waiting or in flight
+     * @param dead the number of dead items
+     * @param age the age of the oldest item that is waiting or in flight; zero if there is none
+     * @param unclaimed the longest time for which an instance has had an available item that no consumer claimed. It starts
+     *     no earlier than the end of the instance's last lease, so it stays zero while a consumer works through a backlog
+     * @param longestUnclaimed that instance; null if {@code unclaimed} is zero
+     * @param lastDead the instance in which an item died last; null if no item is dead
+     * @param cause the failure of that item; null if no item is dead
+     * @param truncated whether the query reached a limit, so that the numbers are lower bounds
+     */
+    record Statistics(
+            String queue,
+            long items,
+            long dead,
+            Duration age,
+            Duration unclaimed,
+            @Nullable Depth longestUnclaimed,
+            @Nullable Depth lastDead,
+            @Nullable String cause,
+            boolean truncated) {}
 
     /**
      * An item that has exhausted its attempts. It is kept and does not block other items.
@@ -372,8 +397,19 @@ public interface Queue {
     }
 
     /**
-     * Counts the items of a tenant's instances. This scans every item, so use it for diagnostics and tests, not for
-     * polling.
+     * Deletes exactly these dead items, and counts them in {@link Instance#discarded()}. An item that was requeued after
+     * it was listed is kept, even if it has died again.
+     *
+     * @param items results of {@link #dead(String, String, int)} on this queue, of any instances
+     * @return the number of deleted items
+     */
+    default long discard(List<Dead> items) {
+        throw new UnsupportedOperationException("this implementation cannot discard dead items");
+    }
+
+    /**
+     * Counts the items of a tenant's instances. This scans every item, so use it for diagnostics and tests, and
+     * poll {@link Inspector#queues()} instead.
      *
      * @param tenant the tenant
      * @param limit the maximum number of instances, 1 or more

@@ -2,6 +2,7 @@
 package dev.fanout.spi;
 
 import dev.fanout.Queue.Depth;
+import dev.fanout.Queue.Statistics;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -191,5 +192,27 @@ public interface Claims {
     default List<String> tenants(String queue, String after, int limit) {
         throw new UnsupportedOperationException(
                 getClass().getName() + " cannot list tenants: implement Claims.tenants");
+    }
+
+    /**
+     * Sums up the items of every queue that is not detached. The default reports no queue.
+     *
+     * @param instances the number of instances per queue that must be examined; the store may skip further ones
+     * @param items the cap on each count
+     * @return the statistics, sorted by queue name
+     */
+    default List<Statistics> statistics(int instances, int items) {
+        return List.of();
+    }
+
+    /**
+     * Deletes dead items, and counts them as discarded. The default throws {@link UnsupportedOperationException}.
+     *
+     * @param items the items as {@link #dead} listed them; one that is no longer dead, or has another attempt count, is kept
+     * @return the number of items deleted
+     */
+    default long discard(List<Claim> items) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " cannot discard dead items: implement Claims.discard");
     }
 }

@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Inspector;
+import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.internal.cluster.Resource.PartitionResource;
 import dev.fanout.internal.engine.Engine;
@@ -26,6 +27,9 @@ import java.util.stream.Collectors;
 
 /** Implements {@link Inspector} on an engine's store. */
 public final class DefaultInspector implements Inspector {
+
+    private static final int QUEUE_INSTANCE_LIMIT = 1_000;
+    private static final int QUEUE_ITEM_LIMIT = 100_000;
 
     private final Engine<?> engine;
 
@@ -69,6 +73,11 @@ public final class DefaultInspector implements Inspector {
     @Override
     public List<TableSize> tableSizes() {
         return engine.requireOpen().distances() instanceof TableSizes sizes ? sizes.tableSizes() : List.of();
+    }
+
+    @Override
+    public List<Queue.Statistics> queues() {
+        return engine.requireOpen().claims().statistics(QUEUE_INSTANCE_LIMIT, QUEUE_ITEM_LIMIT);
     }
 
     @Override

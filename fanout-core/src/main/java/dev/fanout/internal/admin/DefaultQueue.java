@@ -268,6 +268,11 @@ public final class DefaultQueue implements Queue {
     }
 
     @Override
+    public long discard(List<Dead> items) {
+        return itemClaimer().discard(ArgumentChecks.requireNonNullElements("items", items));
+    }
+
+    @Override
     public List<String> tenants(String after, int limit) {
         String start = Objects.requireNonNull(after, "after").isEmpty() ? after : EntityRef.checkTenant(after);
         List<String> tenants = engine.requireOpen().claims().tenants(name, start, checkLimit(limit));

@@ -93,7 +93,7 @@ final class DepthMonitor {
         wake();
     }
 
-    /** Records that an instance's dead items were requeued, so that the next dead item is reported again. */
+    /** Records that an instance's dead items were requeued or discarded, so that the next dead item is reported again. */
     void requeued(Line line) {
         reportedDead.remove(line.no());
         touched(line);

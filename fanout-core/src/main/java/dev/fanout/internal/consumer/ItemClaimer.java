@@ -373,6 +373,14 @@ public final class ItemClaimer {
         return back;
     }
 
+    /** Deletes dead items that are unchanged since they were listed, and returns their number. */
+    public long discard(List<Dead> items) {
+        List<ClaimedItem> own = items.stream().map(dead -> requireOwn(dead.item())).toList();
+        long deleted = own.isEmpty() ? 0 : claims.discard(own.stream().map(ClaimedItem::claim).toList());
+        own.stream().map(ClaimedItem::line).distinct().forEach(depths::requeued);
+        return deleted;
+    }
+
     /** Registers a callback that runs whenever more items may be claimable. */
     void addWakeListener(Runnable callback) {
         waiting.add(callback);

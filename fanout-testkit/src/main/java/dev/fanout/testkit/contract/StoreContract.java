@@ -141,6 +141,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Statistics of queues, and discarding dead items. */
+    @Nested
+    class QueueOperations extends QueueOperationsContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Claims and acknowledgements of queue items. */
     @Nested
     class Claiming extends ClaimContract<T> {

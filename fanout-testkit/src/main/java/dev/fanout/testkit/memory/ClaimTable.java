@@ -39,6 +39,9 @@ final class ClaimTable {
     /** Per instance queue, the last item in flight at the time of a claim. */
     private final Map<Long, Long> last = new HashMap<>();
 
+    /** Per instance queue, the end of the last lease on an item's first delivery. */
+    private final Map<Long, Instant> lastLeaseEnds = new HashMap<>();
+
     private final Map<ItemKey, Integer> scheduledRetries = new HashMap<>();
 
     /** The last attempt of each item that ended with a counted failure. */
@@ -208,6 +211,7 @@ final class ClaimTable {
 
     private Claim markInFlight(QueuedItem item, Instant until) {
         undoLog.put(leaseDeadlines, new ItemKey(item.instance(), item.no()), until);
+        undoLog.put(lastLeaseEnds, item.instance(), until);
         return new Claim(item.instance(), item.no(), 1, item.entityNo(), item.version(), 0);
     }
 
@@ -366,6 +370,43 @@ final class ClaimTable {
         return of(instanceNo)
                 .anyMatch(entry -> (entry.itemState() == ItemState.WAITING || entry.itemState() == ItemState.IN_FLIGHT)
                         && !entry.due().isAfter(now));
+    }
+
+    /** Returns how long an instance has had an available item, but no lease and no returned item. */
+    Duration unclaimed(long instanceNo, Instant now) {
+        Optional<Instant> available = Stream.concat(
+                        queues.items(instanceNo).values().stream().limit(1).map(QueuedItem::since),
+                        of(instanceNo)
+                                .filter(entry -> entry.itemState() == ItemState.WAITING
+                                        || entry.itemState() == ItemState.IN_FLIGHT)
+                                .map(UnsettledItem::due))
+                .min(Comparator.naturalOrder());
+        Stream<Instant> activity = Stream.concat(
+                Stream.ofNullable(lastLeaseEnds.get(instanceNo)),
+                of(instanceNo).map(entry -> entry.itemState() == ItemState.IN_FLIGHT ? entry.due() : entry.since()));
+        return available
+                .flatMap(since -> Stream.concat(Stream.of(since), activity).max(Comparator.naturalOrder()))
+                .filter(now::isAfter)
+                .map(since -> Duration.between(since, now))
+                .orElse(Duration.ZERO);
+    }
+
+    /** Deletes a dead item. Returns false if it is not dead, or has changed since it was listed. */
+    boolean discard(Claim listed) {
+        ItemKey key = new ItemKey(listed.line(), listed.no());
+        UnsettledItem entry = unsettledItems.get(key);
+        if (entry == null
+                || entry.itemState() != ItemState.DEAD
+                || entry.attempts() != listed.attempt()
+                || !matches(listed, entry.item())
+                || queues.instance(listed.line()).isEmpty()) {
+            return false;
+        }
+        undoLog.remove(unsettledItems, key);
+        undoLog.remove(scheduledRetries, key);
+        undoLog.remove(retryableAttempts, key);
+        queues.countDiscardedItem(listed.line());
+        return true;
     }
 
     List<UnsettledItem> dead(long instanceNo) {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Queue.Depth;
+import dev.fanout.Queue.Statistics;
+import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.testkit.memory.QueueTable.InstanceRow;
@@ -190,5 +193,54 @@ final class MemoryClaims implements Claims {
                 items.size(),
                 database.claims.dead(row.no()).size(),
                 age);
+    }
+
+    @Override
+    public List<Statistics> statistics(int instances, int items) {
+        return nodeConnection.read(() -> database.layout.children().stream()
+                .filter(child -> child.attachment().kind().equals(Kind.QUEUE.name())
+                        && child.state() != Attachments.State.DETACHED)
+                .map(child -> child.attachment().child())
+                .sorted()
+                .map(queue -> statistics(queue, items))
+                .toList());
+    }
+
+    private Statistics statistics(String queue, int cap) {
+        Instant now = database.clock.instant();
+        List<InstanceRow> rows =
+                database.queues.instances(queue).filter(row -> !row.removed()).toList();
+        List<Depth> depths = rows.stream().map(this::depth).toList();
+        long items = depths.stream().mapToLong(Depth::items).sum();
+        long dead = depths.stream().mapToLong(Depth::dead).sum();
+        Optional<InstanceRow> unclaimed = rows.stream()
+                .filter(row -> !database.claims.unclaimed(row.no(), now).isZero())
+                .max(Comparator.comparing(row -> database.claims.unclaimed(row.no(), now)));
+        Optional<ClaimTable.UnsettledItem> lastDead = rows.stream()
+                .flatMap(row -> database.claims.dead(row.no()).stream())
+                .reduce((one, next) -> next.since().isBefore(one.since()) ? one : next);
+        return new Statistics(
+                queue,
+                Math.min(items, cap),
+                Math.min(dead, cap),
+                depths.stream().map(Depth::age).max(Comparator.naturalOrder()).orElse(Duration.ZERO),
+                unclaimed.map(row -> database.claims.unclaimed(row.no(), now)).orElse(Duration.ZERO),
+                unclaimed.map(this::depth).orElse(null),
+                lastDead.flatMap(entry -> database.queues.instance(entry.item().instance()))
+                        .map(this::depth)
+                        .orElse(null),
+                lastDead.map(ClaimTable.UnsettledItem::cause).orElse(null),
+                Math.max(items, dead) >= cap);
+    }
+
+    @Override
+    public long discard(List<Claim> items) {
+        return nodeConnection.write(() -> {
+            long deleted = 0;
+            for (Claim item : items) {
+                deleted += database.claims.discard(item) ? 1 : 0;
+            }
+            return deleted;
+        });
     }
 }

@@ -157,6 +157,10 @@ final class QueueTable {
         instance(instance).ifPresent(instanceRow -> put(instanceRow.queue(), instanceRow.registration()));
     }
 
+    void countDiscardedItem(long instance) {
+        undoLog.put(discarded, instance, discarded(instance) + 1);
+    }
+
     long lost(long instance) {
         return lost.getOrDefault(instance, 0L);
     }

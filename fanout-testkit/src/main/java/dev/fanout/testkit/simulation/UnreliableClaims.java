@@ -2,6 +2,7 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.Queue.Depth;
+import dev.fanout.Queue.Statistics;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.LogRecord;
 import java.time.Duration;
@@ -93,5 +94,15 @@ record UnreliableClaims(Claims claims, Connection connection, QueueChecker check
     @Override
     public List<Depth> depths(String queue, String tenant, Optional<String> id, int limit) {
         return connection.read(() -> claims.depths(queue, tenant, id, limit));
+    }
+
+    @Override
+    public List<Statistics> statistics(int instances, int items) {
+        return connection.read(() -> claims.statistics(instances, items));
+    }
+
+    @Override
+    public long discard(List<Claim> items) {
+        return connection.write(() -> claims.discard(items));
     }
 }

@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.queue;
 
 import dev.fanout.Queue.Depth;
+import dev.fanout.Queue.Statistics;
 import dev.fanout.postgres.internal.jdbc.DedicatedConnection;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
@@ -361,14 +362,62 @@ public final class PostgresClaims implements Claims {
                         .add(id.orElse(null))
                         .add(id.orElse(null))
                         .add(limit);
-                return all(MultiResults.of(statement).skip(1).rows(), PostgresClaims::depth);
+                return all(MultiResults.of(statement).skip(1).rows(), row -> depth(row, 1));
             }
         });
     }
 
-    private static Depth depth(ResultSet row) throws SQLException {
-        Duration age = Duration.of(Math.max(0, row.getLong(5)), ChronoUnit.MICROS);
-        return new Depth(row.getString(1), row.getString(2), row.getLong(3), row.getLong(4), age);
+    /** Reads five columns, starting with the given one. */
+    private static Depth depth(ResultSet row, int first) throws SQLException {
+        return new Depth(
+                row.getString(first),
+                row.getString(first + 1),
+                row.getLong(first + 2),
+                row.getLong(first + 3),
+                duration(row.getLong(first + 4)));
+    }
+
+    private static Duration duration(long micros) {
+        return Duration.of(Math.max(0, micros), ChronoUnit.MICROS);
+    }
+
+    @Override
+    public List<Statistics> statistics(int instances, int items) {
+        return connectionRunner.autocommit("reading queue statistics", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "queue/read-statistics");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(instances).add(items);
+                return all(MultiResults.of(statement).skip(1).rows(), PostgresClaims::statistics);
+            }
+        });
+    }
+
+    private static Statistics statistics(ResultSet row) throws SQLException {
+        return new Statistics(
+                row.getString(1),
+                row.getLong(2),
+                row.getLong(3),
+                duration(row.getLong(4)),
+                duration(row.getLong(5)),
+                row.getString(8) == null ? null : depth(row, 8),
+                row.getString(13) == null ? null : depth(row, 13),
+                row.getString(7),
+                row.getBoolean(6));
+    }
+
+    @Override
+    public long discard(List<Claim> items) {
+        return connectionRunner.autocommit("discarding dead items", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/discard-dead"))) {
+                Parameters.of(statement)
+                        .add(numbers(items, Claim::line))
+                        .add(numbers(items, Claim::no))
+                        .add(numbers(items, Claim::entityNo))
+                        .add(numbers(items, Claim::version))
+                        .add(attempts(items));
+                return MultiResults.of(statement).number();
+            }
+        });
     }
 
     private static <E> long[] numbers(List<E> all, ToLongFunction<E> of) {
