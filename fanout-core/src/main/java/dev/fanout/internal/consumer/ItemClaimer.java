@@ -375,8 +375,11 @@ public final class ItemClaimer {
 
     /** Deletes dead items that are unchanged since they were listed, and returns their number. */
     public long discard(List<Dead> items) {
-        List<ClaimedItem> own = items.stream().map(dead -> requireOwn(dead.item())).toList();
-        long deleted = own.isEmpty() ? 0 : claims.discard(own.stream().map(ClaimedItem::claim).toList());
+        List<ClaimedItem> own =
+                items.stream().map(dead -> requireOwn(dead.item())).toList();
+        long deleted = own.isEmpty()
+                ? 0
+                : claims.discard(own.stream().map(ClaimedItem::claim).toList());
         own.stream().map(ClaimedItem::line).distinct().forEach(depths::requeued);
         return deleted;
     }

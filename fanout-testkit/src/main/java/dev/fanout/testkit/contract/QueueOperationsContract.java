@@ -67,7 +67,8 @@ abstract class QueueOperationsContract<T> extends QueueFixture<T> {
 
     @Test
     void an_expired_lease_counts_as_unclaimed_but_a_pending_retry_does_not() {
-        long instance = registerAndEnqueue(InstanceSpec.of("one"), read(assets(0)).subList(0, 1));
+        long instance =
+                registerAndEnqueue(InstanceSpec.of("one"), read(assets(0)).subList(0, 1));
         List<Claim> expired = claims.claim(List.of(instance), 1, AT_ONCE, ATTEMPTS);
         assertThat(statistics().unclaimed()).isPositive();
 
