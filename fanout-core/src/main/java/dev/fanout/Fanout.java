@@ -16,6 +16,7 @@ import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.runtime.ArgumentChecks;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.spi.Appends.Work;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.Store;
@@ -73,6 +74,18 @@ public final class Fanout<T> implements AutoCloseable {
      */
     public static <T> FanoutBuilder<T> builder(Store<T> store) {
         return new FanoutBuilder<>(Objects.requireNonNull(store, "store"));
+    }
+
+    /**
+     * Describes an exception as the engine stores it, for code that delivers events itself. The first line is a summary
+     * with the root cause. The cause chain and the first frames of application code follow. Values in Jackson's messages
+     * are removed; control characters are not escaped.
+     *
+     * @param failure the exception
+     * @return at most 4,000 characters
+     */
+    public static String describeFailure(Throwable failure) {
+        return FailureText.full(Objects.requireNonNull(failure, "failure"));
     }
 
     /**

@@ -4,7 +4,6 @@ package dev.fanout.internal.consumer;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.runtime.FailureVerdict;
-import dev.fanout.internal.runtime.OutageExceptionClassifier;
 import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Platform;
 import java.util.HashMap;
@@ -109,7 +108,7 @@ final class FailureClassifier {
         }
         evictStale(now);
         FailedEvent event = failedEvent(item, now);
-        if (event.isolated() && !OutageExceptionClassifier.in(outcome)) {
+        if (event.isolated() && !FailureVerdict.indicatesOutage(outcome)) {
             return othersSucceeded || (undecided.isEmpty() && now - event.since() > undecidedFor);
         }
         boolean counts = othersSucceeded || now - since > undecidedFor;

@@ -39,6 +39,7 @@ public final class CursorReporter implements HangListener {
     private final BiConsumer<String, String> unknownEventHandler;
 
     private int failures;
+    private int failuresSinceProgress;
 
     CursorReporter(Attachment attachment, int partition, CursorContext node) {
         this(
@@ -67,9 +68,9 @@ public final class CursorReporter implements HangListener {
         this.unknownEventHandler = unknownEventHandler;
     }
 
-    /** Returns the number of failed attempts since the last recovery. */
-    int failures() {
-        return failures;
+    /** Returns the number of failed attempts since the last recovery or acknowledged event. */
+    int failuresSinceProgress() {
+        return failuresSinceProgress;
     }
 
     /** Reports a committed checkpoint. */
@@ -77,6 +78,7 @@ public final class CursorReporter implements HangListener {
         List<Event> events = acknowledged.stream().map(LogRecord::event).toList();
         waiterRegistry.applied(child, events);
         if (!events.isEmpty()) {
+            failuresSinceProgress = 0;
             listener.acknowledged(child, partition, events);
         }
         Counts now = checkpoint.to().counts().minus(checkpoint.from().counts());
@@ -101,6 +103,7 @@ public final class CursorReporter implements HangListener {
     /** Reports a failed attempt that is retried after {@code pause}. Tolerates a cause whose message throws. */
     void failed(Outcome failedOutcome, @Nullable LogRecord record, long position, Duration pause) {
         failures++;
+        failuresSinceProgress++;
         String description = DeliveryResult.describe(failedOutcome);
         failed.add(new Failed(attachment, partition, description));
         Throwable cause = failedOutcome instanceof Outcome.Failed thrown ? thrown.cause() : null;
@@ -170,6 +173,7 @@ public final class CursorReporter implements HangListener {
         if (failures > 0) {
             LOG.info("child={} partition={} delivers again after attempts={}", child, partition, failures);
             failures = 0;
+            failuresSinceProgress = 0;
         }
     }
 

@@ -570,7 +570,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
 
     private NextStep pausePartition(Outcome failedOutcome, @Nullable LogRecord failedRecord) {
         erasureTracker.pausedBy(failedRecord);
-        Duration length = pacer.pause(failedOutcome, cursorReporter.failures() + 1);
+        Duration length = pacer.pause(failedOutcome, cursorReporter.failuresSinceProgress() + 1);
         cursorReporter.failed(failedOutcome, failedRecord, cursorState.position(), length);
         return NextStep.after(length);
     }

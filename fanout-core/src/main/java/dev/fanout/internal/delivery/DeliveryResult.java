@@ -2,7 +2,7 @@
 package dev.fanout.internal.delivery;
 
 import dev.fanout.Event;
-import dev.fanout.OutageException;
+import dev.fanout.FailureKind;
 import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.FailureText;
 import java.time.Duration;
@@ -69,7 +69,7 @@ public record DeliveryResult(List<Outcome> outcomes, boolean failedAsWhole) {
 
     /** Returns whether the application has declared a failure to be an outage of its target. */
     public static boolean isOutage(@Nullable Outcome failedOutcome) {
-        return failedOutcome instanceof Outcome.Failed failed && failed.cause() instanceof OutageException;
+        return failedOutcome instanceof Outcome.Failed failed && FailureKind.of(failed.cause()) == FailureKind.OUTAGE;
     }
 
     /** Returns the pause that a projection requested, but at least 10 ms. */

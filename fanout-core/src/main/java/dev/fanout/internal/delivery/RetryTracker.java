@@ -7,7 +7,6 @@ import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.FailureVerdict;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.OutageExceptionClassifier;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.LogRecord;
 import java.time.Duration;
@@ -177,7 +176,7 @@ public final class RetryTracker {
     public boolean rulesOutOutage(long now) {
         return childHealth.isSingleFailure()
                 || (childHealth.isConfinedFor(settings.undecidedFor().toNanos(), now)
-                        && failing.values().stream().noneMatch(state -> OutageExceptionClassifier.in(state.failure)));
+                        && failing.values().stream().noneMatch(state -> FailureVerdict.indicatesOutage(state.failure)));
     }
 
     /** Removes an entity if it should be parked, and returns whether it did. */

@@ -1,25 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.runtime;
 
+import dev.fanout.FailureKind;
 import dev.fanout.Outcome;
 
 /**
  * Says whether a failure of application code is caused by the event or may be an outage of a dependency.
  *
- * <p>The rule: a repeated failure counts against the event if another event has succeeded in the meantime, and the event
+ * <p>{@link FailureKind} classifies the exception. Where that does not decide, the rule is: a repeated failure counts against the event if another event has succeeded in the meantime, and the event
  * is poison after {@code Settings.attempts} counted failures. While nothing succeeds, failures do not count. If there is
  * too little traffic to decide, {@code Settings.undecidedFor} limits the wait. Three classes apply the rule:
  *
  * <ul>
  *   <li>{@code RetryTracker}, for a child. Evidence is any successful call, in any partition on this node, that began
  *       after the event's first failure. The first failure always counts. After {@code undecidedFor} it parks up to 8
- *       failing entities at once; if there are several, none may show {@link OutageExceptionClassifier}.
+ *       failing entities at once; if there are several, none may {@linkplain #indicatesOutage indicate an outage}.
  *   <li>{@code FilterRetryState}, for an instance's filter function. It uses a {@code RetryTracker} per instance and
  *       partition, but never parks on the first failure, and applies {@code undecidedFor} only to a single entity.
  *   <li>{@code FailureClassifier}, for a consumer. The store keeps the count, because items move between consumers. Each
  *       counted failure needs a new success, so the first never counts. After {@code undecidedFor}, failures start to
  *       count.
  * </ul>
+ *
+ * <p>The Kafka runner cannot wait for other events, because a failure blocks its partition. It obtains the same evidence
+ * by delivering one later event ahead of the failing one.
  */
 public enum FailureVerdict {
     /** The failure may be an outage. The event is retried, and the failure does not count. */
@@ -32,6 +36,14 @@ public enum FailureVerdict {
     /** Returns whether an outcome is poison without further evidence: a request to park, or an undecodable event. */
     public static boolean isPermanent(Outcome outcome) {
         return outcome instanceof Outcome.Park
-                || (outcome instanceof Outcome.Failed failed && Throwables.isUnreadable(failed.cause()));
+                || (outcome instanceof Outcome.Failed failed
+                        && FailureKind.of(failed.cause()) == FailureKind.UNDECODABLE);
+    }
+
+    /** Returns whether an outcome is a declared outage, a network error or a timeout. */
+    public static boolean indicatesOutage(Outcome outcome) {
+        FailureKind kind =
+                outcome instanceof Outcome.Failed failed ? FailureKind.of(failed.cause()) : FailureKind.UNSPECIFIC;
+        return kind == FailureKind.OUTAGE || kind == FailureKind.LIKELY_OUTAGE;
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.runtime;
 
-import dev.fanout.CodecException;
 import dev.fanout.internal.json.JacksonExceptionRedactor;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -9,7 +8,6 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Safely inspects exceptions thrown by application code. */
 public final class Throwables {
@@ -66,20 +64,6 @@ public final class Throwables {
             return chain;
         } catch (RuntimeException | StackOverflowError broken) {
             return chain;
-        }
-    }
-
-    /**
-     * Returns whether the cause chain contains a {@link CodecException}, in which case a retry cannot help. Tolerates a
-     * chain that is cyclic or endless, or whose {@code getCause} throws.
-     */
-    public static boolean isUnreadable(Throwable cause) {
-        try {
-            return Stream.iterate(cause, Objects::nonNull, Throwable::getCause)
-                    .limit(MAX_CAUSES)
-                    .anyMatch(CodecException.class::isInstance);
-        } catch (RuntimeException | StackOverflowError broken) {
-            return false;
         }
     }
 }

@@ -4,21 +4,31 @@ package dev.fanout.internal.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.CodecException;
+import dev.fanout.FailureKind;
+import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.consumer.ConsumerSubject;
 import dev.fanout.internal.delivery.ChildSubject;
 import dev.fanout.internal.queue.FilterSubject;
+import java.io.CharConversionException;
+import java.io.EOFException;
+import java.io.IOException;
 import java.net.ConnectException;
+import java.sql.SQLException;
+import java.sql.SQLNonTransientException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** Runs the same situations against the three classes that distinguish a poison event from an outage. */
+/** Classifies exceptions, and runs the same situations against the three classes that distinguish a poison event from an outage. */
 public class FailureVerdictTest {
 
     private static final Settings SETTINGS = Settings.defaults().attempts(5).undecidedFor(Duration.ofMinutes(15));
@@ -28,6 +38,25 @@ public class FailureVerdictTest {
     private static final Outcome BUG = Outcome.failed(new IllegalStateException("bug"));
     private static final Outcome REFUSED = Outcome.failed(new ConnectException("refused"));
     private static final Outcome UNDECODABLE = Outcome.failed(new CodecException("bad", new IllegalStateException()));
+
+    private static final Outcome WRAPPED = Outcome.failed(new CompletionException(new OutageException("down", null)));
+
+    private static final List<Map.Entry<Throwable, FailureKind>> KINDS = List.of(
+            Map.entry(new OutageException("down", null), FailureKind.OUTAGE),
+            Map.entry(new OutageException("down", new CodecException("bad", new EOFException())), FailureKind.OUTAGE),
+            Map.entry(new CodecException("truncated", new EOFException()), FailureKind.UNDECODABLE),
+            Map.entry(new IOException(new CodecException("bad", new Exception())), FailureKind.UNDECODABLE),
+            Map.entry(new CompletionException(new OutageException("down", null)), FailureKind.LIKELY_OUTAGE),
+            Map.entry(new RuntimeException(new ConnectException()), FailureKind.LIKELY_OUTAGE),
+            Map.entry(new TimeoutException(), FailureKind.LIKELY_OUTAGE),
+            Map.entry(new IOException("broken pipe"), FailureKind.LIKELY_OUTAGE),
+            Map.entry(new SQLException("connection lost", "08006"), FailureKind.LIKELY_OUTAGE),
+            Map.entry(new SQLException("disk full", "53100"), FailureKind.LIKELY_OUTAGE),
+            Map.entry(new SQLNonTransientException("shutting down", "57P01"), FailureKind.LIKELY_OUTAGE),
+            Map.entry(new SQLException("duplicate key", "23505"), FailureKind.UNSPECIFIC),
+            Map.entry(new SQLException("no state"), FailureKind.UNSPECIFIC),
+            Map.entry(new CharConversionException("a subclass of IOException"), FailureKind.UNSPECIFIC),
+            Map.entry(new AssertionError("bug"), FailureKind.UNSPECIFIC));
 
     /** The last three columns are the round in which a child, a filter function and a consumer give up on an event. */
     private static final List<Situation> TABLE = List.of(
@@ -41,6 +70,7 @@ public class FailureVerdictTest {
             new Situation("a network error without other traffic", REFUSED, 1, round -> false, 16, 16, 21),
             new Situation("a few fail without other traffic", BUG, 3, round -> false, 16, NEVER, NEVER),
             new Situation("a few fail with network errors", REFUSED, 3, round -> false, NEVER, NEVER, NEVER),
+            new Situation("a few fail with a wrapped outage", WRAPPED, 3, round -> false, NEVER, NEVER, NEVER),
             new Situation("many fail and nothing succeeds", BUG, 12, round -> false, NEVER, NEVER, NEVER),
             new Situation("many fail until others succeed", BUG, 12, round -> round >= 30, 34, 34, 35));
 
@@ -76,6 +106,14 @@ public class FailureVerdictTest {
             }
             return NEVER;
         }
+    }
+
+    @TestFactory
+    Stream<DynamicTest> an_exception_is_classified_by_its_cause_chain() {
+        return KINDS.stream()
+                .map(row -> DynamicTest.dynamicTest(
+                        row.getKey().toString(),
+                        () -> assertThat(FailureKind.of(row.getKey())).isEqualTo(row.getValue())));
     }
 
     @TestFactory

@@ -4,6 +4,7 @@ package dev.fanout.cli;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Append;
+import dev.fanout.CodecException;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
@@ -27,6 +28,9 @@ final class Application implements AutoCloseable, Projection {
 
     /** The payload has a line break, and a number that a double cannot hold. */
     private static final String PAYLOAD = "{\"card\":\n\"private\",\"n\":0.12345678901234567890123}";
+
+    /** A cause with this prefix is thrown inside a wrapper. */
+    static final String THROW = "throw ";
 
     final Map<String, String> causesById = new ConcurrentHashMap<>();
     final List<Event> applied = new CopyOnWriteArrayList<>();
@@ -62,6 +66,10 @@ final class Application implements AutoCloseable, Projection {
     public Outcome apply(Event event) throws InterruptedException {
         gate.await();
         String cause = causesById.get(event.entity().id());
+        if (cause != null && cause.startsWith(THROW)) {
+            throw new RuntimeException(
+                    "indexing failed", new CodecException(cause.substring(THROW.length()), new ArithmeticException()));
+        }
         if (cause != null) {
             return Outcome.park(cause);
         }

@@ -177,6 +177,30 @@ class CommandsTest {
 
     @Test
     @Tag("long")
+    void tables_show_the_root_cause_and_details_show_the_frames_until_an_erasure() throws Exception {
+        app.park(A, Application.THROW + "rejects field price");
+
+        for (String table : List.of("status", "parked list", "parked list search")) {
+            assertThat(run(table).out())
+                    .as(table)
+                    .contains("rejects field price")
+                    .doesNotContain("Application.java");
+        }
+        for (String details : List.of("parked show search asset a", "trace asset a")) {
+            assertThat(run(details).exits(0).out())
+                    .as(details)
+                    .contains("indexing failed", "Caused by: dev.fanout.CodecException: rejects field price")
+                    .containsPattern("\n +at dev.fanout.cli.Application.apply\\(Application.java:\\d+\\)\n");
+        }
+
+        app.causesById.clear();
+        run("erase asset a --yes").exits(0);
+        eventually(() -> app.fanout.children().parked("search").stream()
+                .noneMatch(parked -> parked.cause().contains("price")));
+    }
+
+    @Test
+    @Tag("long")
     void parked_entities_are_paged_and_selected_by_cause() throws Exception {
         app.park(A, "timeout after 10 ms");
         app.park(B, "timeout after 20 ms");

@@ -3,9 +3,8 @@ package dev.fanout.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
@@ -66,8 +65,10 @@ record DeadLetters(Producer<byte[], byte[]> producer, String group, String topic
         ProducerRecord<byte[], byte[]> copy = new ProducerRecord<>(topic, record.key(), record.value());
         Headers headers = copy.headers();
         record.headers().forEach(headers::add);
-        StringWriter trace = new StringWriter();
-        cause.printStackTrace(new PrintWriter(trace));
+        String trace = Fanout.describeFailure(cause);
+        String message = cause.getCause() == null
+                ? cause.getMessage()
+                : trace.lines().findFirst().orElse("");
         Throwable nested = cause.getCause() == null ? cause : cause.getCause();
         return withHeaders(
                 copy,
@@ -83,8 +84,8 @@ record DeadLetters(Producer<byte[], byte[]> producer, String group, String topic
                         "original-consumer-group", text(group),
                         "exception-fqcn", text(cause.getClass().getName()),
                         "exception-cause-fqcn", text(nested.getClass().getName()),
-                        "exception-message", text(cause.getMessage()),
-                        "exception-stacktrace", text(trace.toString())));
+                        "exception-message", text(message),
+                        "exception-stacktrace", text(trace)));
     }
 
     private static ProducerRecord<byte[], byte[]> withHeaders(

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.kafka;
 
-import dev.fanout.CodecException;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.FailureKind;
+import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
@@ -219,7 +220,7 @@ final class PartitionWorker {
         } catch (Throwable failure) {
             // The exception names no event, so halve the batch until it does.
             batchLimit = Math.max(1, events.size() / 2);
-            return events.size() > 1 && !Outages.isOutage(failure)
+            return events.size() > 1 && !isOutage(failure)
                     ? Duration.ZERO
                     : failed(batch.get(0), events.get(0), failure);
         }
@@ -262,7 +263,7 @@ final class PartitionWorker {
             return reject(entry, "the projection parked " + describe(event), new FanoutException(park.why()));
         }
         Throwable cause = ((Outcome.Failed) outcome).cause();
-        if (Outages.isOutage(cause)) {
+        if (isOutage(cause)) {
             return failed(entry, event, cause);
         }
         // A bulk write may report the failure of the whole request on its first event, so judge the event alone.
@@ -271,11 +272,11 @@ final class PartitionWorker {
     }
 
     private Duration failed(Entry entry, Event event, Throwable cause) {
-        if (Outages.isOutage(cause)) {
+        if (isOutage(cause)) {
             return block(entry, "the store is unavailable", cause);
         }
         String reason = describe(event) + " failed";
-        if (cause instanceof CodecException) {
+        if (FailureKind.of(cause) == FailureKind.UNDECODABLE) {
             return reject(entry, reason, cause);
         }
         entry.failures++;
@@ -286,7 +287,7 @@ final class PartitionWorker {
                 entry.done = true;
                 return Duration.ZERO;
             }
-            if (again instanceof Outcome.Failed failed && !Outages.isOutage(failed.cause())) {
+            if (again instanceof Outcome.Failed failed && !isOutage(failed.cause())) {
                 return reject(entry, reason, failed.cause());
             }
         }
@@ -336,12 +337,12 @@ final class PartitionWorker {
                 position(entry),
                 deadLetters.topic(),
                 reason,
-                FanoutException.oneLine(cause.toString()));
+                summary(cause));
         return Duration.ZERO;
     }
 
     private Duration block(Entry entry, String reason, Throwable cause) {
-        problem = blockedAt(entry) + reason + ": " + FanoutException.oneLine(cause.toString());
+        problem = blockedAt(entry) + reason + ": " + summary(cause);
         String state = entry.record.offset() + reason;
         if (!state.equals(loggedState)) {
             loggedState = state;
@@ -450,6 +451,17 @@ final class PartitionWorker {
     private String position(Entry entry) {
         return "topic " + partition.topic() + ", partition " + partition.partition() + ", offset "
                 + entry.record.offset();
+    }
+
+    /** A dead letter loses the entity's order, so a likely outage never leads to one. The engine may park in that case. */
+    private static boolean isOutage(Throwable failure) {
+        FailureKind kind = FailureKind.of(failure);
+        return kind == FailureKind.OUTAGE || kind == FailureKind.LIKELY_OUTAGE;
+    }
+
+    private static String summary(Throwable failure) {
+        return FanoutException.oneLine(
+                Fanout.describeFailure(failure).lines().findFirst().orElse(""));
     }
 
     private static String describe(Event event) {

@@ -6,12 +6,15 @@ import static dev.fanout.kafka.TestRecords.label;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.fanout.CodecException;
 import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
+import java.io.EOFException;
 import java.net.ConnectException;
+import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -151,6 +154,28 @@ class PartitionWorkerTest {
 
         until(() -> offset() == 1);
         assertThat(deadLetters.history()).hasSize(1);
+    }
+
+    @Test
+    void a_wrapped_decoding_failure_is_dead_lettered_although_its_cause_resembles_a_network_error() {
+        start(event -> Outcome.failed(new IllegalStateException(new CodecException("truncated", new EOFException()))));
+        add(event("a", 1));
+
+        until(() -> offset() == 1);
+        assertThat(deadLetters.history()).hasSize(1);
+    }
+
+    @Test
+    void a_dead_letter_names_the_root_cause_behind_a_long_message() {
+        Exception failure = new RuntimeException("x".repeat(10_000), new IllegalArgumentException("rejects price"));
+        start(event -> label(event).equals("a1") ? Outcome.failed(failure) : apply(event));
+        add(event("a", 1), event("b", 1));
+
+        until(() -> offset() == 2);
+        assertThat(List.of("message", "stacktrace"))
+                .map(name -> deadLetters.history().get(0).headers().lastHeader("kafka_dlt-exception-" + name))
+                .map(header -> new String(header.value(), StandardCharsets.UTF_8))
+                .allMatch(text -> text.startsWith("java.lang.IllegalArgumentException: rejects price"));
     }
 
     static Stream<Outcome> poison() {

@@ -54,6 +54,25 @@ class DeclaredOutageTest extends FailingScene {
     }
 
     @Test
+    void the_backoff_starts_again_after_partial_progress() {
+        start(this::plain);
+        deliveries.answer(event -> write());
+        down = true;
+        inOneTransaction(40);
+        time.pass(OUTAGE);
+
+        // The recovering target accepts two events, refuses the third, and so on.
+        AtomicInteger calls = new AtomicInteger();
+        deliveries.answer(event -> calls.incrementAndGet() % 3 == 0
+                ? Outcome.failed(new OutageException("throttled", null))
+                : Outcome.applied());
+        time.pass(RECOVERY);
+
+        assertThat(applied()).isEqualTo(40);
+        assertDrained();
+    }
+
+    @Test
     void a_queue_item_keeps_its_attempts() throws Exception {
         MemoryDatabase store = MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.EPOCH));
         Fanout<MemoryTransaction> engine = Fanout.builder(store.connect(time.another())).stream(
