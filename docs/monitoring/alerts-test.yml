@@ -73,3 +73,312 @@ tests:
               description: Run fanout audit show search for the cause. If the audit is obsolete, run fanout audit remove search.
       - alertname: FanoutAuditNotRunning
         eval_time: 8m
+
+  - name: FanoutLagHigh is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_lag_messages{job="shop", instance="a", child="search"}
+        values: 0x9 20000x90
+    alert_rule_test:
+      - {alertname: FanoutLagHigh, eval_time: 5m}
+      - alertname: FanoutLagHigh
+        eval_time: 30m
+        exp_alerts: &a0
+          - exp_labels: {job: "shop", child: "search", severity: "warning"}
+            exp_annotations:
+              summary: "search is 20000 events behind"
+              description: Run fanout status. Raise the child's concurrency if it is too slow.
+      - {alertname: FanoutLagHigh, eval_time: 90m, exp_alerts: *a0}
+
+  - name: FanoutLagNotDraining is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_stuck{job="shop", instance="a", child="search"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutLagNotDraining, eval_time: 5m}
+      - alertname: FanoutLagNotDraining
+        eval_time: 30m
+        exp_alerts: &a1
+          - exp_labels: {job: "shop", child: "search", severity: "critical"}
+            exp_annotations:
+              summary: "search is late and not catching up"
+              description: Run fanout status. The child is paused, blocked or too slow, or no live node declares it.
+      - {alertname: FanoutLagNotDraining, eval_time: 90m, exp_alerts: *a1}
+
+  - name: FanoutOutboxNotDraining is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_outbox_stuck{job="shop", instance="a", lane="0"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutOutboxNotDraining, eval_time: 5m}
+      - alertname: FanoutOutboxNotDraining
+        eval_time: 30m
+        exp_alerts: &a2
+          - exp_labels: {job: "shop", lane: "0", severity: "critical"}
+            exp_annotations:
+              summary: "Lane 0 is not publishing"
+              description: Run fanout status for the state of the relay.
+      - {alertname: FanoutOutboxNotDraining, eval_time: 90m, exp_alerts: *a2}
+
+  - name: FanoutNeedsRebuild is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_needs_rebuild{job="shop", instance="a", child="search"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutNeedsRebuild, eval_time: 5m}
+      - alertname: FanoutNeedsRebuild
+        eval_time: 30m
+        exp_alerts: &a3
+          - exp_labels: {job: "shop", child: "search", severity: "warning"}
+            exp_annotations:
+              summary: "search needs a rebuild"
+              description: Run fanout status for the cause, then fanout rebuild search.
+      - {alertname: FanoutNeedsRebuild, eval_time: 90m, exp_alerts: *a3}
+
+  - name: FanoutEventsParked is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_parked_events{job="shop", instance="a", child="search"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutEventsParked, eval_time: 5m}
+      - alertname: FanoutEventsParked
+        eval_time: 30m
+        exp_alerts: &a4
+          - exp_labels: {job: "shop", child: "search", severity: "warning"}
+            exp_annotations:
+              summary: "search has parked events"
+              description: Run fanout parked list search. Fix the cause, then requeue or discard them.
+      - {alertname: FanoutEventsParked, eval_time: 90m, exp_alerts: *a4}
+
+  - name: FanoutErrorReported is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_problem_errors{job="shop", instance="a"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutErrorReported, eval_time: 5m}
+      - alertname: FanoutErrorReported
+        eval_time: 30m
+        exp_alerts: &a5
+          - exp_labels: {job: "shop", severity: "critical"}
+            exp_annotations:
+              summary: "fanout reports that data is wrong or undeliverable"
+              description: Run fanout status for the cause and the remedy.
+      - {alertname: FanoutErrorReported, eval_time: 90m, exp_alerts: *a5}
+
+  - name: FanoutWarningReported is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_problem_warnings{job="shop", instance="a"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutWarningReported, eval_time: 5m}
+      - alertname: FanoutWarningReported
+        eval_time: 30m
+        exp_alerts: &a6
+          - exp_labels: {job: "shop", severity: "warning"}
+            exp_annotations:
+              summary: "fanout reports a problem"
+              description: Run fanout status for the cause and the remedy.
+      - {alertname: FanoutWarningReported, eval_time: 90m, exp_alerts: *a6}
+
+  - name: FanoutStoreDown is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_store_down{job="shop", instance="a", child="search"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutStoreDown, eval_time: 5m}
+      - alertname: FanoutStoreDown
+        eval_time: 30m
+        exp_alerts: &a7
+          - exp_labels: {job: "shop", child: "search", severity: "critical"}
+            exp_annotations:
+              summary: "Deliveries to search keep failing"
+              description: Run fanout status for the cause. Delivery resumes by itself after the fix.
+      - {alertname: FanoutStoreDown, eval_time: 90m, exp_alerts: *a7}
+
+  - name: FanoutRebuildFailing is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_rebuild_failing{job="shop", instance="a", child="search"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutRebuildFailing, eval_time: 5m}
+      - alertname: FanoutRebuildFailing
+        eval_time: 30m
+        exp_alerts: &a8
+          - exp_labels: {job: "shop", child: "search", severity: "critical"}
+            exp_annotations:
+              summary: "The rebuild of search is failing"
+              description: Run fanout status for the cause. The rebuild retries by itself.
+      - {alertname: FanoutRebuildFailing, eval_time: 90m, exp_alerts: *a8}
+
+  - name: FanoutRetentionNear is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_retention_near{job="shop", instance="a", child="search"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutRetentionNear, eval_time: 5m}
+      - alertname: FanoutRetentionNear
+        eval_time: 30m
+        exp_alerts: &a9
+          - exp_labels: {job: "shop", child: "search", severity: "critical"}
+            exp_annotations:
+              summary: "search is about to lose events to retention"
+              description: Run fanout status. Let the child catch up, or raise the stream's retention.
+      - {alertname: FanoutRetentionNear, eval_time: 90m, exp_alerts: *a9}
+
+  - name: FanoutQueueDeadItems is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_queue_dead_items{job="shop", instance="a", child="search"}
+        values: 0x9 3x90
+    alert_rule_test:
+      - {alertname: FanoutQueueDeadItems, eval_time: 5m}
+      - alertname: FanoutQueueDeadItems
+        eval_time: 30m
+        exp_alerts: &a10
+          - exp_labels: {job: "shop", child: "search", severity: "warning"}
+            exp_annotations:
+              summary: "search has 3 dead items"
+              description: Run fanout queue depths search. Fix the cause, then requeue or discard them.
+      - {alertname: FanoutQueueDeadItems, eval_time: 90m, exp_alerts: *a10}
+
+  - name: FanoutQueueUnconsumed is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_queue_unclaimed_seconds{job="shop", instance="a", child="search"}
+        values: 0x9 400x90
+    alert_rule_test:
+      - {alertname: FanoutQueueUnconsumed, eval_time: 5m}
+      - alertname: FanoutQueueUnconsumed
+        eval_time: 30m
+        exp_alerts: &a11
+          - exp_labels: {job: "shop", child: "search", severity: "warning"}
+            exp_annotations:
+              summary: "No consumer claims the items of an instance of search"
+              description: Run fanout queue depths search. Start its consumer, or remove the instance.
+      - {alertname: FanoutQueueUnconsumed, eval_time: 90m, exp_alerts: *a11}
+
+  - name: FanoutNodeDead is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_dead_nodes{job="shop", instance="a"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutNodeDead, eval_time: 5m}
+      - alertname: FanoutNodeDead
+        eval_time: 30m
+        exp_alerts: &a12
+          - exp_labels: {job: "shop", severity: "warning"}
+            exp_annotations:
+              summary: "A node sends no heartbeat"
+              description: Run fanout status for its name, and restart it.
+      - {alertname: FanoutNodeDead, eval_time: 90m, exp_alerts: *a12}
+
+  - name: FanoutEventsLost is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_deliveries_total{job="shop", instance="a", child="search", outcome="lost"}
+        values: 0x9 1+1x90
+    alert_rule_test:
+      - {alertname: FanoutEventsLost, eval_time: 5m}
+      - alertname: FanoutEventsLost
+        eval_time: 30m
+        exp_alerts: &a13
+          - exp_labels: {job: "shop", child: "search", severity: "critical"}
+            exp_annotations:
+              summary: "search lost events"
+              description: Run fanout rebuild search, and consider a longer retention.
+      - {alertname: FanoutEventsLost, eval_time: 90m, exp_alerts: *a13}
+
+  - name: FanoutStatusUnavailable is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_status_up{job="shop", instance="a"}
+        values: 1x9 0x90
+    alert_rule_test:
+      - {alertname: FanoutStatusUnavailable, eval_time: 5m}
+      - alertname: FanoutStatusUnavailable
+        eval_time: 30m
+        exp_alerts: &a14
+          - exp_labels: {job: "shop", instance: "a", severity: "critical"}
+            exp_annotations:
+              summary: "a cannot read fanout's status"
+              description: Run fanout doctor. The database is unreachable, or the connection pool is exhausted.
+      - {alertname: FanoutStatusUnavailable, eval_time: 90m, exp_alerts: *a14}
+
+  - name: a job whose series end fires while another job reports
+    interval: 1m
+    input_series:
+      - series: fanout_status_up{job="shop", instance="a"}
+        values: 1x9 stale
+      - series: fanout_status_up{job="other", instance="a"}
+        values: 1x100
+    alert_rule_test:
+      - {alertname: FanoutNoNodes, eval_time: 5m}
+      - alertname: FanoutNoNodes
+        eval_time: 30m
+        exp_alerts: &a15
+          - exp_labels: {job: "shop", severity: "critical"}
+            exp_annotations:
+              summary: "No fanout node is running"
+              description: Run fanout status, and start the application.
+      - {alertname: FanoutNoNodes, eval_time: 90m, exp_alerts: *a15}
+
+  - name: a process that is not a node reports that none runs
+    interval: 1m
+    input_series:
+      - series: fanout_status_up{job="shop", instance="a"}
+        values: 1x100
+      - series: fanout_no_nodes{job="shop", instance="a"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutNoNodes, eval_time: 5m}
+      - alertname: FanoutNoNodes
+        eval_time: 30m
+        exp_alerts: &a16
+          - exp_labels: {job: "shop", severity: "critical"}
+            exp_annotations:
+              summary: "No fanout node is running"
+              description: Run fanout status, and start the application.
+      - {alertname: FanoutNoNodes, eval_time: 90m, exp_alerts: *a16}
+
+  - name: a store that is down fires only its own alert
+    interval: 1m
+    input_series:
+      - series: fanout_stuck{job="shop", instance="a", child="search"}
+        values: 1x30
+      - series: fanout_store_down{job="shop", instance="a", child="search"}
+        values: 1x30
+    alert_rule_test:
+      - {alertname: FanoutLagNotDraining, eval_time: 5m}
+      - {alertname: FanoutLagNotDraining, eval_time: 20m}
+
+  - name: a dead item fires only its own alert
+    interval: 1m
+    input_series:
+      - series: fanout_deliveries_total{job="shop", instance="a", child="search", outcome="parked"}
+        values: 0x9 1x20
+      - series: fanout_queue_dead_items{job="shop", instance="a", child="search"}
+        values: 0x9 1x20
+    alert_rule_test:
+      - {alertname: FanoutEventsParked, eval_time: 5m}
+      - {alertname: FanoutEventsParked, eval_time: 20m}
+
+  - name: no series at all fires
+    interval: 1m
+    alert_rule_test:
+      - alertname: FanoutNoNodes
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: No fanout node is running
+              description: Run fanout status, and start the application.

@@ -10,25 +10,28 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.child }} is {{ $value }} events behind"
-          description: Check the child's latency and failures. Raise its concurrency if it is too slow.
+          description: Run fanout status. Raise the child's concurrency if it is too slow.
 
       - alert: FanoutLagNotDraining
-        expr: max by (job, child) (fanout_stuck) > 0
+        expr: >-
+          max by (job, child) (fanout_stuck) > 0
+          unless on (job, child) (fanout_store_down > 0 or fanout_rebuild_failing > 0)
+          unless on (job) fanout_no_nodes > 0
         for: 2m
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.child }} is late and not catching up"
-          description: The child is failing, paused or too slow, or no live node declares it. The view fanout.lag shows its owner and last error.
+          description: Run fanout status. The child is paused, blocked or too slow, or no live node declares it.
 
       - alert: FanoutOutboxNotDraining
-        expr: max by (job, lane) (fanout_outbox_stuck) > 0
+        expr: max by (job, lane) (fanout_outbox_stuck) > 0 unless on (job) fanout_no_nodes > 0
         for: 2m
         labels:
           severity: critical
         annotations:
           summary: "Lane {{ $labels.lane }} is not publishing"
-          description: Check that at least one process has started the engine.
+          description: Run fanout status for the state of the relay.
 
       - alert: FanoutEventsLost
         expr: sum by (job, child) (increase(fanout_deliveries_total{outcome="lost"}[15m])) > 0
@@ -36,7 +39,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.child }} lost events"
-          description: Retention removed events before the child read them. Rebuild the child, and consider a longer retention.
+          description: Run fanout rebuild {{ $labels.child }}, and consider a longer retention.
 
       - alert: FanoutNeedsRebuild
         expr: max by (job, child) (fanout_needs_rebuild) > 0
@@ -44,18 +47,19 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.child }} needs a rebuild"
-          description: The child lost events, the database was restored, or a drill found a difference.
+          description: Run fanout status for the cause, then fanout rebuild {{ $labels.child }}.
 
-      # The counter also covers queue instances, whose parked entities and dead items are not in the gauge.
+      # The counter also covers queue instances, whose parked entities are not in the gauge. It counts dead items too, which have their own alert.
       - alert: FanoutEventsParked
         expr: >-
           max by (job, child) (fanout_parked_events) > 0
           or sum by (job, child) (increase(fanout_deliveries_total{outcome="parked"}[15m])) > 0
+          unless on (job, child) max_over_time(fanout_queue_dead_items[15m]) > 0
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.child }} has parked events"
-          description: Fix the cause, then requeue or discard them.
+          description: Run fanout parked list {{ $labels.child }}. Fix the cause, then requeue or discard them.
 
       - alert: FanoutAuditFindings
         expr: sum by (job, audit) (max by (job, audit, kind) (fanout_audit_findings)) > 0
@@ -108,4 +112,70 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} cannot read fanout's status"
-          description: The database is unreachable or the connection pool is exhausted. This process reports NaN for the other gauges.
+          description: Run fanout doctor. The database is unreachable, or the connection pool is exhausted.
+
+      - alert: FanoutStoreDown
+        expr: max by (job, child) (fanout_store_down) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Deliveries to {{ $labels.child }} keep failing"
+          description: Run fanout status for the cause. Delivery resumes by itself after the fix.
+
+      - alert: FanoutRebuildFailing
+        expr: max by (job, child) (fanout_rebuild_failing) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The rebuild of {{ $labels.child }} is failing"
+          description: Run fanout status for the cause. The rebuild retries by itself.
+
+      - alert: FanoutRetentionNear
+        expr: max by (job, child) (fanout_retention_near) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.child }} is about to lose events to retention"
+          description: Run fanout status. Let the child catch up, or raise the stream's retention.
+
+      - alert: FanoutQueueDeadItems
+        expr: max by (job, child) (fanout_queue_dead_items) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.child }} has {{ $value }} dead items"
+          description: Run fanout queue depths {{ $labels.child }}. Fix the cause, then requeue or discard them.
+
+      # Exclude a queue whose consumers may be offline, such as devices.
+      - alert: FanoutQueueUnconsumed
+        expr: max by (job, child) (fanout_queue_unclaimed_seconds) > 300
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "No consumer claims the items of an instance of {{ $labels.child }}"
+          description: Run fanout queue depths {{ $labels.child }}. Start its consumer, or remove the instance.
+
+      - alert: FanoutNodeDead
+        expr: max by (job) (fanout_dead_nodes) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A node sends no heartbeat"
+          description: Run fanout status for its name, and restart it.
+
+      # A job that stopped reporting is remembered for a day. After that, the last term fires only if no other job reports.
+      - alert: FanoutNoNodes
+        expr: >-
+          max by (job) (fanout_no_nodes) > 0
+          or max by (job) (last_over_time(fanout_status_up[1d])) unless on (job) fanout_status_up
+          or absent_over_time(fanout_status_up[1d])
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No fanout node is running"
+          description: Run fanout status, and start the application.

@@ -2,7 +2,8 @@
 package dev.fanout.micrometer;
 
 import dev.fanout.Audits;
-import dev.fanout.Inspector.TableSize;
+import dev.fanout.Inspector;
+import dev.fanout.Queue;
 import dev.fanout.Status;
 import io.micrometer.core.instrument.Counter;
 import java.util.HashSet;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,8 @@ final class EngineMeters {
     private final MeterGroup group;
     private final TableMeters tables;
     private final AuditMeters audits;
+    private final QueueMeters queues;
+    private final Supplier<Inspector> inspector;
     private final Map<LeaseChange, Counter> leaseChanges;
     private final Map<Integer, LaneMeters> lanes = new ConcurrentHashMap<>();
     private final Map<String, ChildMeters> children = new ConcurrentHashMap<>();
@@ -40,14 +44,17 @@ final class EngineMeters {
     private boolean closed;
     private volatile boolean listenDown;
     private volatile List<Status.Problem> problems = List.of();
+    private volatile List<Status.Problem> diagnosed = List.of();
 
     EngineMeters(
             StatusPoller poller,
             MeterGroup group,
-            Supplier<List<TableSize>> tableSizes,
+            Supplier<Inspector> inspector,
             Supplier<List<Audits.Summary>> summaries) {
         this.audits = new AuditMeters(summaries, group, poller::isFresh);
-        this.tables = new TableMeters(tableSizes, group, poller::isFresh);
+        this.tables = new TableMeters(() -> inspector.get().tableSizes(), group, poller::isFresh);
+        this.queues = new QueueMeters(group, poller::isFresh);
+        this.inspector = inspector;
         this.poller = poller;
         this.group = group;
         leaseChanges =
@@ -66,13 +73,16 @@ final class EngineMeters {
                 "fanout.problem.warnings",
                 "Reported problems that are warnings",
                 () -> problems(Status.Severity.WARNING));
+        group.gauge("fanout.no.nodes", "1 if no node is running", () -> diagnosed("no_nodes"));
+        group.gauge("fanout.dead.nodes", "Registered nodes without a heartbeat", () -> diagnosed("dead_node"));
     }
 
     void start() {
         poller.start(status -> {
             tables.refresh();
             audits.refresh();
-            update(status);
+            // A failure MUST fail the whole refresh. Otherwise alerts would end, and no other would start.
+            update(status, inspector.get().problems(status), inspector.get().queues());
         });
     }
 
@@ -84,6 +94,7 @@ final class EngineMeters {
             children.values().forEach(ChildMeters::remove);
             tables.remove();
             audits.remove();
+            queues.update(List.of());
             group.remove();
         }
     }
@@ -119,10 +130,12 @@ final class EngineMeters {
         return children.computeIfAbsent(name, this::registerChild);
     }
 
-    private synchronized void update(Status status) {
+    private synchronized void update(Status status, List<Status.Problem> found, List<Queue.Statistics> statistics) {
         if (!closed) {
             listenDown = status.deaf();
             problems = status.problems();
+            diagnosed = found;
+            queues.update(statistics);
             updateLanes(status.lanes());
             updateChildren(status.allChildren().stream().collect(Collectors.groupingBy(Status.Child::child)));
         }
@@ -151,7 +164,26 @@ final class EngineMeters {
     }
 
     private ChildMeters registerChild(String name) {
-        return new ChildMeters(group.with("child", name), poller::isFresh);
+        MeterGroup child = group.with("child", name);
+        child.gauge("fanout.store.down", "1 if the child's deliveries keep failing", () -> diagnosed("store_down", name));
+        child.gauge("fanout.rebuild.failing", "1 if the child's rebuild is failing", () -> diagnosed("rebuild_failing", name));
+        child.gauge(
+                "fanout.retention.near",
+                "1 if retention is about to remove events that the child has not read",
+                () -> diagnosed("retention_near", name));
+        return new ChildMeters(child, poller::isFresh);
+    }
+
+    private double diagnosed(String kind) {
+        return diagnosed(problem -> problem.kind().equals(kind));
+    }
+
+    private double diagnosed(String kind, String child) {
+        return diagnosed(problem -> problem.kind().equals(kind) && problem.subject().equals(child));
+    }
+
+    private double diagnosed(Predicate<Status.Problem> wanted) {
+        return poller.isFresh() ? (double) diagnosed.stream().filter(wanted).count() : Double.NaN;
     }
 
     private double problems(Status.Severity severity) {

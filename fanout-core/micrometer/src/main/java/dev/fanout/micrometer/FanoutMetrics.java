@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Publishes one engine's metrics to a Micrometer registry. Pass {@link #listener()} to {@link FanoutBuilder#addListener}, then call
  * {@link #bind} before {@link Fanout#start()}.
  *
- * <p>Counters and timers come from the listener and cover this process. Gauges come from {@link Fanout#status()} and {@link
+ * <p>Counters and timers come from the listener and cover this process. Gauges come from {@link Fanout#status()}, {@link Fanout#inspect()} and {@link
  * Fanout#audits()}, which a background thread reads once per refresh interval, so a scrape never waits for the database. They report {@code NaN} if the last read failed or is
  * overdue. No meter is tagged with an entity, a tenant or a queue instance.
  *
@@ -80,7 +80,7 @@ public final class FanoutMetrics implements AutoCloseable {
         meters = new EngineMeters(
                 new StatusPoller(fanout::status, refreshInterval),
                 new MeterGroup(registry, tags),
-                () -> fanout.inspect().tableSizes(),
+                fanout::inspect,
                 () -> fanout.audits().list());
         listener.recordTo(meters);
         meters.start();

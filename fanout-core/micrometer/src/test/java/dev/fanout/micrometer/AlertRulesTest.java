@@ -8,8 +8,10 @@ import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +31,34 @@ class AlertRulesTest {
     @Test
     void the_rules_fire_when_the_test_cases_expect_it() throws Exception {
         assertThat(promtool("test", "alerts-test.yml")).contains("SUCCESS").doesNotContain("WARNING");
+    }
+
+    @Test
+    void every_rule_has_a_firing_case_and_a_quiet_case() throws Exception {
+        String cases = Files.readString(MONITORING.resolve("alerts-test.yml"));
+
+        assertThat(find("- alert: (\\w+)", Files.readString(MONITORING.resolve("alerts.yml"))))
+                .isNotEmpty()
+                .allSatisfy(alert -> assertThat(cases)
+                        .containsPattern("alertname: " + alert + ",?\\s+eval_time: \\w+,?\\s+exp_alerts:")
+                        .containsPattern("alertname: " + alert + ",?\\s+eval_time: \\w+}?\\s+- "));
+    }
+
+    @Test
+    void every_rule_names_a_command_from_the_manual() throws Exception {
+        String rules = Files.readString(MONITORING.resolve("alerts.yml"));
+        String table = String.join(" ", find("(?m)^\\| (`[^|]*)", Files.readString(MONITORING.resolveSibling("cli.md"))));
+        List<String> commands = find("`([a-z][a-z -]*[a-z])[ `]", table);
+
+        assertThat(find("description: (.*)", rules))
+                .hasSameSizeAs(find("- alert: (\\w+)", rules))
+                .allSatisfy(description -> assertThat(find("\\bfanout ([a-z][a-z -]*)", description))
+                        .isNotEmpty()
+                        .allMatch(named -> commands.stream().anyMatch(command -> (named + " ").startsWith(command + " "))));
+    }
+
+    private static List<String> find(String regex, String text) {
+        return Pattern.compile(regex).matcher(text).results().map(match -> match.group(1)).toList();
     }
 
     /** Returns the output of a command that must succeed. */

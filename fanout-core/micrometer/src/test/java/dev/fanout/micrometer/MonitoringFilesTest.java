@@ -75,6 +75,10 @@ class MonitoringFilesTest {
             }
             List<String> required =
                     new ArrayList<>(labels.stream().map(label -> label + "=").toList());
+            // A gauge without tags can join a rule that has some.
+            if (query.contains("unless on (job) " + metric)) {
+                required.clear();
+            }
             find(metric + "\\{([^}]*)}", query)
                     .forEach(selector -> required.addAll(find("(\\w+=\"[^\"]*\")", selector)));
             required.stream()
@@ -125,6 +129,7 @@ class MonitoringFilesTest {
                     .until(
                             registry::scrape,
                             text -> text.contains("fanout_queue_depth")
+                                    && text.contains("fanout_queue_items{child=\"work\"} 1.0")
                                     && text.contains("fanout_lag_messages")
                                     && text.contains("fanout_audit_findings"));
         }

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,10 +19,11 @@ import org.postgresql.PGProperty;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Turns a URL and libpq's environment variables into a data source. As in libpq, the variables supply what the URL
- * leaves out. The driver reads the password file and the service file.
+ * Turns a URL and libpq's environment variables into a data source. As in libpq, the URL precedes the service
+ * file, which precedes the variables. The driver reads the password file.
  *
- * <p>A message MUST NOT quote any part of a URL: if the URL is malformed, any part can belong to the password.
+ * <p>A message MUST NOT quote any part of a URL: if the URL is malformed, any part can belong to the password. The
+ * exception is the name of a parameter that no password can have run into.
  */
 final class ConnectionSettings {
 
@@ -36,9 +38,19 @@ final class ConnectionSettings {
             "application_name", "ApplicationName",
             "connect_timeout", "connectTimeout",
             "channel_binding", "channelBinding",
+            "keepalives", "tcpKeepAlive",
+            "krbsrvname", "kerberosServerName",
             "gssencmode", "gssEncMode",
             "sslnegotiation", "sslNegotiation",
             "target_session_attrs", "targetServerType");
+
+    /** Parameters of libpq and of hosting providers' URLs that affect neither the target nor the security of a connection. */
+    private static final Set<String> IGNORED = Set.of(
+            "client_encoding", "fallback_application_name", "keepalives_idle", "keepalives_interval", "keepalives_count",
+            "tcp_user_timeout", "sslcompression", "sslsni", "load_balance_hosts", "pgbouncer", "connection_limit", "pool_timeout", "supa");
+
+    /** Seconds for a login. A busy machine needs many for the JVM's first TLS handshake and password hash. */
+    private static final int LOGIN_SECONDS = 60;
 
     private static final Map<String, String> SERVER_TYPES = Map.of(
             "read-write",
@@ -78,13 +90,14 @@ final class ConnectionSettings {
         // An empty --url is usually an unset shell variable, and must not select another database.
         if (option != null || !url.isEmpty()) {
             resolved.readUrl(url.strip(), option != null ? "--url" : "DATABASE_URL");
-        } else {
-            resolved.putIfAbsent("service", environment.get("PGSERVICE"));
         }
-        if (!resolved.settings.containsKey("service")) {
-            TARGET_VARIABLES.forEach((variable, name) -> resolved.putIfAbsent(name, environment.get(variable)));
-            resolved.putIfAbsent("host", environment.get("PGHOSTADDR"));
+        resolved.putIfAbsent("service", environment.get("PGSERVICE"));
+        String service = resolved.settings.remove("service");
+        if (service != null) {
+            resolved.readService(ServiceFile.read(service, environment));
         }
+        TARGET_VARIABLES.forEach((variable, name) -> resolved.putIfAbsent(name, environment.get(variable)));
+        resolved.putIfAbsent("hostaddr", environment.get("PGHOSTADDR"));
         if (url.isEmpty() && resolved.settings.isEmpty()) {
             throw CommandFailure.usage(
                     "no database is given", "Pass --url, or set DATABASE_URL, or set PGHOST, PGDATABASE and PGUSER.");
@@ -128,15 +141,78 @@ final class ConnectionSettings {
         String[] parameters = query.split("&", -1);
         for (int i = 0; i < parameters.length; i++) {
             String[] pair = parameters[i].split("=", 2);
-            boolean known = TARGET_VARIABLES.containsValue(pair[0])
-                    || PGProperty.forName(DRIVER_NAMES.getOrDefault(pair[0], pair[0])) != null;
-            if (known) {
+            if (isKnown(pair[0])) {
                 putIfAbsent(pair[0], pair.length == 2 ? decode(pair[1], jdbc) : "true");
             } else if (!parameters[i].isEmpty() && (!jdbc || parameters[i].contains("@"))) {
                 // The driver ignores the unknown parameters of a JDBC URL, and libpq refuses them.
-                throw CommandFailure.usage("parameter " + (i + 1) + " of " + source + " is not supported", ENCODE);
+                boolean mayBePassword = query.contains("@")
+                        || settings.containsKey("password")
+                        || settings.containsKey("sslpassword")
+                        || pair.length < 2
+                        || !pair[0].matches("[A-Za-z_-]+");
+                throw mayBePassword
+                        ? CommandFailure.usage("parameter " + (i + 1) + " of " + source + " is not supported", ENCODE)
+                        : unsupported(pair[0], source);
             }
         }
+    }
+
+    private void readService(Map<String, String> parameters) {
+        parameters.forEach((name, value) -> {
+            if (!isKnown(name) || name.equals("service")) {
+                throw unsupported(name, "the service");
+            }
+            putIfAbsent(name, value);
+        });
+    }
+
+    private static boolean isKnown(String name) {
+        return TARGET_VARIABLES.containsValue(name)
+                || name.equals("hostaddr")
+                || IGNORED.contains(name)
+                || PGProperty.forName(DRIVER_NAMES.getOrDefault(name, name)) != null;
+    }
+
+    private static CommandFailure unsupported(String name, String source) {
+        return CommandFailure.usage(
+                "parameter " + name + " of " + source + " is not supported",
+                name.equals("schema") ? "Remove it, and pass --schema." : "Check its spelling, or remove it.");
+    }
+
+    /** As in libpq, the system's authorities require full verification, because they certify anyone's host. */
+    private void trustSystemAuthorities() {
+        if (settings.remove("sslrootcert", "system")) {
+            putIfAbsent("sslmode", "verify-full");
+            if (!"verify-full".equals(settings.get("sslmode"))) {
+                throw CommandFailure.usage("sslrootcert=system needs sslmode=verify-full", "Set that sslmode, or none.");
+            }
+            putIfAbsent("sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory");
+        }
+    }
+
+    /** The driver has one name for both the address and the certificate check. */
+    private void useHostAddress() {
+        String address = settings.remove("hostaddr");
+        if (address == null) {
+            return;
+        }
+        if (settings.containsKey("host") && "verify-full".equals(settings.get("sslmode"))) {
+            throw CommandFailure.usage(
+                    "hostaddr cannot be used with a host and sslmode=verify-full", "Remove hostaddr or PGHOSTADDR.");
+        }
+        settings.put("host", address);
+    }
+
+    private void setTimeouts() {
+        String given = settings.get("connectTimeout");
+        if (given != null && !given.matches("\\d{1,6}")) {
+            throw CommandFailure.usage("connect_timeout is not a number of seconds", "Give 0 for no limit, or more.");
+        }
+        int hosts = settings.getOrDefault("host", "").split(",", -1).length;
+        // connect_timeout applies to each host, and the driver's login timeout to all together.
+        putIfAbsent("loginTimeout", String.valueOf(given == null ? LOGIN_SECONDS : Long.parseLong(given) * hosts));
+        putIfAbsent("connectTimeout", "10");
+        putIfAbsent("sslResponseTimeout", String.valueOf(LOGIN_SECONDS * 1000));
     }
 
     private void readAddresses(String addresses) {
@@ -162,15 +238,15 @@ final class ConnectionSettings {
     }
 
     private PGSimpleDataSource dataSource() {
-        boolean service = settings.containsKey("service");
-        String addresses = service && !settings.containsKey("host") ? "" : "//" + addresses() + "/";
-        if (!service) {
-            putIfAbsent("user", System.getProperty("user.name"));
-            putIfAbsent("dbname", settings.get("user"));
-        }
+        settings.keySet().removeAll(IGNORED);
+        settings.computeIfPresent("tcpKeepAlive", (name, on) -> String.valueOf(!on.matches("0|false")));
+        trustSystemAuthorities();
+        useHostAddress();
+        setTimeouts();
+        String addresses = "//" + addresses() + "/";
+        putIfAbsent("user", System.getProperty("user.name"));
+        putIfAbsent("dbname", settings.get("user"));
         putIfAbsent("ApplicationName", "fanout-cli");
-        putIfAbsent("connectTimeout", "5");
-        putIfAbsent("loginTimeout", settings.get("connectTimeout"));
         putIfAbsent("socketTimeout", "60");
         // Server-side prepared statements fail behind a transaction pooler.
         putIfAbsent("prepareThreshold", "0");
@@ -197,7 +273,7 @@ final class ConnectionSettings {
         } catch (IllegalArgumentException | SQLException quotesTheUrl) {
             throw CommandFailure.usage(
                     "the driver rejects the connection settings",
-                    service ? "Check that the service file defines the service." : ENCODE);
+                    ENCODE);
         }
         return source;
     }

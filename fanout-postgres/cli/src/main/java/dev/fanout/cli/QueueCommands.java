@@ -19,9 +19,9 @@ import picocli.CommandLine.Parameters;
 /** The commands for queues. */
 @Command(
         name = "queue",
-        description = "Show queue depths, and list or requeue dead items.",
+        description = "Show queue depths, list, requeue or discard dead items, and remove instances.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {QueueCommands.Depths.class, QueueCommands.Dead.class, QueueCommands.Requeue.class})
+        subcommands = {QueueCommands.Depths.class, QueueCommands.Dead.class, QueueCommands.Requeue.class, QueueCommands.Discard.class, QueueCommands.Remove.class})
 final class QueueCommands {
 
     /** The arguments that name one instance. */
@@ -34,6 +34,16 @@ final class QueueCommands {
 
         @Mixin
         TenantOption tenant = new TenantOption();
+
+        String describe() {
+            return "instance '" + instance + "' of queue " + queue + " in tenant " + tenant.orDefault();
+        }
+
+        Optional<Queue.Depth> depth(Session session) {
+            return session.fanout().queue(queue).depths(tenant.orDefault(), Integer.MAX_VALUE).stream()
+                    .filter(depth -> depth.instance().equals(instance))
+                    .findFirst();
+        }
 
         /** The API gives the same empty result for a mistyped instance as for a healthy one. */
         void requireExists(Session session) {
@@ -212,6 +222,8 @@ final class QueueCommands {
             if (!items.isEmpty()) {
                 lines.add("After the fix: "
                         + session.command("queue requeue" + Text.tenantOption(tenant), named.queue, named.instance));
+                lines.add("To give up: "
+                        + session.command("queue discard" + Text.tenantOption(tenant), named.queue, named.instance));
             }
             session.output().result(Json.object("items", json, "truncated", truncated), lines);
             return Exit.OK;
@@ -235,6 +247,76 @@ final class QueueCommands {
                             Json.object(
                                     "queue", named.queue, "tenant", tenant, "instance", named.instance, "items", items),
                             "Requeued " + Text.count(items, "item", "items") + ".");
+            return Exit.OK;
+        }
+    }
+
+    @Command(name = "discard", description = "Delete the dead items of an instance, oldest first.")
+    static final class Discard implements Action {
+        @Mixin
+        InstanceArguments named = new InstanceArguments();
+
+        @Mixin
+        Confirmation confirmation = new Confirmation();
+
+        @Option(
+                names = "--limit",
+                paramLabel = "N",
+                converter = Limit.class,
+                description = "The most items. Default: 1000.")
+        int limit = 1000;
+
+        @Override
+        public Exit run(Session session) {
+            String tenant = named.tenant.orDefault();
+            Queue queue = session.fanout().queue(named.queue);
+            // MUST discard this list and not a later one, which can hold items that the operator has not confirmed.
+            List<Queue.Dead> listed = queue.dead(tenant, named.instance, limit);
+            if (listed.isEmpty()) {
+                named.requireExists(session);
+            } else {
+                confirmation.require(
+                        session,
+                        "delete " + Text.count(listed.size(), "dead item", "dead items") + " of " + named.describe());
+            }
+            long items = queue.discard(listed);
+            long remaining = named.depth(session).map(Queue.Depth::dead).orElse(0L);
+            session.output()
+                    .result(
+                            Json.object(
+                                    "queue", named.queue, "tenant", tenant, "instance", named.instance,
+                                    "items", items, "remaining", remaining),
+                            "Discarded " + Text.count(items, "item", "items") + ". Still dead: " + remaining + ".");
+            return Exit.OK;
+        }
+    }
+
+    @Command(name = "remove", description = "Remove an instance with all its items.")
+    static final class Remove implements Action {
+        @Mixin
+        InstanceArguments named = new InstanceArguments();
+
+        @Mixin
+        Confirmation confirmation = new Confirmation();
+
+        @Override
+        public Exit run(Session session) {
+            String tenant = named.tenant.orDefault();
+            named.requireExists(session);
+            confirmation.require(
+                    session,
+                    "remove " + named.describe() + " with all its items"
+                            + named.depth(session)
+                                    .map(depth -> " (now " + depth.items() + " waiting and " + depth.dead() + " dead)")
+                                    .orElse(""));
+            boolean removed = session.fanout().queue(named.queue).remove(tenant, named.instance);
+            session.output()
+                    .result(
+                            Json.object(
+                                    "queue", named.queue, "tenant", tenant, "instance", named.instance, "removed", removed),
+                            removed
+                                    ? "Removed the instance. An application that declares it will register it again."
+                                    : "The instance was already removed.");
             return Exit.OK;
         }
     }

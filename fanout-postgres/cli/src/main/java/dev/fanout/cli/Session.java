@@ -139,7 +139,7 @@ final class Session implements AutoCloseable {
         connections.setPoolName("fanout-cli");
         connections.setMaximumPoolSize(4);
         connections.setMinimumIdle(0);
-        connections.setConnectionTimeout(10_000);
+        connections.setConnectionTimeout(Math.max(10, dataSource().getLoginTimeout()) * 1000L);
         connections.setInitializationFailTimeout(-1);
         try {
             fanout = Fanout.builder(store.direct(dataSource()).build())

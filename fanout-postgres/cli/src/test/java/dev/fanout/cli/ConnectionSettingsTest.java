@@ -4,8 +4,11 @@ package dev.fanout.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -70,6 +73,41 @@ class ConnectionSettingsTest {
                 .hasMessageContaining("Unix socket");
         assertThatThrownBy(() -> ConnectionSettings.resolve("postgres://%2Fsockets/a", Map.of()))
                 .hasMessageContaining("Unix socket");
+    }
+
+    @Test
+    void the_url_precedes_the_service_which_precedes_the_variables(@TempDir Path directory) throws Exception {
+        Path file = Files.writeString(
+                directory.resolve("services"),
+                "[other]\ndbname=wrong\n[shop]\n# note\nhost=127.0.0.1\ndbname=shop\nsslmode=require\n[bad]\nsslcrl=x\n");
+        Map<String, String> environment = Map.of(
+                "PGSERVICEFILE", file.toString(), "PGSERVICE", "shop", "PGDATABASE", "wrong", "PGPORT", "7", "PGSSLMODE", "disable");
+
+        assertThat(ConnectionSettings.resolve(null, environment).getUrl())
+                .startsWith("jdbc:postgresql://127.0.0.1:7/shop?")
+                .contains("sslmode=require");
+        assertThat(ConnectionSettings.resolve("postgres:///mine", environment).getUrl())
+                .startsWith("jdbc:postgresql://127.0.0.1:7/mine?");
+        assertThatThrownBy(() -> ConnectionSettings.resolve("postgres://?service=bad", environment))
+                .hasMessage("parameter sslcrl of the service is not supported");
+        assertThatThrownBy(() -> ConnectionSettings.resolve("postgres://?service=none", environment))
+                .hasMessageContaining("not defined");
+    }
+
+    @Test
+    void a_hosting_providers_url_verifies_against_the_system_authorities() {
+        String url = "postgres://u:p@h.invalid/d?sslrootcert=system&channel_binding=require&pgbouncer=true&keepalives=1";
+        PGSimpleDataSource source = ConnectionSettings.resolve(url, Map.of());
+
+        assertThat(source.getSslMode()).isEqualTo("verify-full");
+        assertThat(source.getSslRootCert()).isNull();
+        assertThat(source.getSslfactory()).endsWith("DefaultJavaSSLFactory");
+        assertThat(source.getUrl()).contains("channelBinding=require", "tcpKeepAlive=true");
+        assertThat(source.getLoginTimeout()).isEqualTo(60);
+        assertThatThrownBy(() -> ConnectionSettings.resolve(url + "&sslmode=require", Map.of()))
+                .hasMessageContaining("needs sslmode=verify-full");
+        assertThatThrownBy(() -> ConnectionSettings.resolve(url + "&sslcrl=x", Map.of()))
+                .hasMessage("parameter sslcrl of --url is not supported");
     }
 
     @ParameterizedTest

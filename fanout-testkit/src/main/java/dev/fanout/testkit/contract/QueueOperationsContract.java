@@ -30,7 +30,7 @@ abstract class QueueOperationsContract<T> extends QueueFixture<T> {
     @Test
     void statistics_sum_up_instances_and_name_the_latest_death() {
         long first = registerAndEnqueue(InstanceSpec.of("first"));
-        long second = registerAndEnqueue(InstanceSpec.of("second"));
+        long second = registerAndEnqueue(InstanceSpec.of("second").inFlight(2));
         registerAndEnqueue(InstanceSpec.of("removed"));
         store.queues().remove(QUEUE, TENANT, "removed");
         claims.hold(claim(first, 1), dead("earlier"));
@@ -110,7 +110,7 @@ abstract class QueueOperationsContract<T> extends QueueFixture<T> {
 
     @Test
     void discard_deletes_only_the_listed_items_and_counts_them() {
-        long instance = registerAndEnqueue(InstanceSpec.of("one"));
+        long instance = registerAndEnqueue(InstanceSpec.of("one").inFlight(2));
         claims.hold(claim(instance, 2), dead("listed"));
         List<Claim> listed = deadItems(instance);
         claims.hold(claim(instance, 1), dead("died afterwards"));
