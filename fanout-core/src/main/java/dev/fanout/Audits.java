@@ -63,6 +63,7 @@ public interface Audits {
      * @param age the time since the last complete pass ended, or else since the audit was first stored
      * @param error why the audit is {@link State#FAILING}. Like a failure's cause, it can quote the application's data
      * @param repairRefusal why the last repair was refused; empty once there are no findings
+     * @param repairable whether it can repair; false if its store is read-only
      */
     record Summary(
             String name,
@@ -76,7 +77,8 @@ public interface Audits {
             Optional<Pass> lastPass,
             Duration age,
             Optional<String> error,
-            Optional<String> repairRefusal) {
+            Optional<String> repairRefusal,
+            boolean repairable) {
 
         /** {@return the current findings of all kinds} */
         public long findings() {

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +84,15 @@ public interface Children<T> {
      * @param oldest when the group's longest-parked entity was parked, by the database's clock
      */
     record ParkedCause(String key, String example, long entities, Instant oldest) {}
+
+    /**
+     * The parked events that an operator is asked about before a discard.
+     *
+     * @param entities the number of entities
+     * @param events the number of their parked events
+     * @param token identifies exactly these events in any process; a short, URL-safe string
+     */
+    record ParkedReview(long entities, long events, String token) {}
 
     /**
      * Attaches a child that this process declares. It starts at the tail of its stream, or at the beginning if declared
@@ -299,6 +309,72 @@ public interface Children<T> {
      */
     default long discardByCause(String child, String cause) {
         throw new UnsupportedOperationException("this implementation cannot discard by cause");
+    }
+
+    /**
+     * Searches a child's parked entities, and pages like {@link #parkedPage}. No character is a wildcard.
+     *
+     * @param child the child's name
+     * @param tenant the entities' tenant, or an empty string for all tenants
+     * @param id text that the entity's id contains, ignoring case; may be empty
+     * @param cause text that the cause contains, ignoring case; may be empty
+     * @param from {@link ParkedPage#next()} of the previous page, or an empty string to start
+     * @param limit the maximum number of entities, 1 or more
+     * @return the page
+     * @throws UnknownChildException if the child does not exist or is detached
+     * @throws IllegalArgumentException if the tenant or the position is malformed, a text has a NUL character or over
+     *     1,000 characters, or the limit is not positive
+     */
+    default ParkedPage searchParked(String child, String tenant, String id, String cause, String from, int limit) {
+        throw new UnsupportedOperationException("this implementation cannot search parked entities");
+    }
+
+    /**
+     * Requests asynchronous redelivery for the entities that were parked at or before a time.
+     *
+     * @param child the child's name
+     * @param cause the {@linkplain ParkedCause#key() key} of a group, or null for all entities
+     * @param until a time by the {@linkplain Inspector#databaseTime() database's clock}
+     * @return the number of entities
+     * @throws UnknownChildException if the child does not exist or is detached
+     * @throws IllegalArgumentException if the key is malformed
+     */
+    default long requeueUntil(String child, @Nullable String cause, Instant until) {
+        throw new UnsupportedOperationException("this implementation cannot requeue up to a time");
+    }
+
+    /**
+     * Counts the events that are parked now, so that {@link #discardReviewed} can discard exactly these. It changes
+     * nothing.
+     *
+     * @param child the child's name
+     * @param cause the {@linkplain ParkedCause#key() key} of a group, or null for any cause
+     * @param entity the only entity to select, or null for any
+     * @return the counts and the token
+     * @throws UnknownChildException if the child does not exist or is detached
+     * @throws IllegalArgumentException if the key is malformed
+     */
+    default ParkedReview reviewParked(String child, @Nullable String cause, @Nullable EntityRef entity) {
+        throw new UnsupportedOperationException("this implementation cannot review parked events");
+    }
+
+    /**
+     * Requests that exactly the reviewed events be discarded and counted. Entities that were parked after the review stay
+     * parked. Events that were parked behind a reviewed one are delivered normally.
+     *
+     * @param child the child's name
+     * @param cause as passed to {@link #reviewParked}
+     * @param entity as passed to {@link #reviewParked}
+     * @param token the review's token
+     * @return the number of entities. Empty, with nothing requested, if the selection has changed: a reviewed event is no
+     *     longer parked, an entity has changed its group, or the child has since parked an older event behind a reviewed
+     *     one while working through a backlog
+     * @throws UnknownChildException if the child does not exist or is detached
+     * @throws IllegalArgumentException if the key or the token is malformed
+     */
+    default OptionalLong discardReviewed(
+            String child, @Nullable String cause, @Nullable EntityRef entity, String token) {
+        throw new UnsupportedOperationException("this implementation cannot discard reviewed events");
     }
 
     /**

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
@@ -96,6 +97,45 @@ public interface Inspector {
         public Node {
             children = Collections.unmodifiableSet(new TreeSet<>(children));
         }
+    }
+
+    /**
+     * A registered node and its work. A node is dead once its heartbeat has not changed for its lease length, so it takes
+     * two readings to tell.
+     *
+     * @param number identifies the node; a restarted process gets a new number, even with the same name
+     * @param name the node's name
+     * @param schemaVersion the last migration that its release of fanout knows; empty for a store without migrations
+     * @param heartbeat a counter that the node raises while it runs
+     * @param leaseLength the node's {@link Settings#leaseLength()}
+     * @param children the children that it can run
+     * @param leases the resources that it owns: {@code lane/<n>}, {@code child/<name>/<partition>}, {@code
+     *     rebuild/<name>}, {@code audit/<name>} and {@code retention}
+     */
+    record NodeStatus(
+            long number,
+            String name,
+            OptionalInt schemaVersion,
+            long heartbeat,
+            Duration leaseLength,
+            Set<String> children,
+            Set<String> leases) {
+
+        /** Copies and sorts the sets. */
+        public NodeStatus {
+            children = Collections.unmodifiableSet(new TreeSet<>(children));
+            leases = Collections.unmodifiableSet(new TreeSet<>(leases));
+        }
+    }
+
+    /** {@return the registered nodes, ordered by name; a node that crashed stays listed until another node removes it} */
+    default List<NodeStatus> nodes() {
+        return List.of();
+    }
+
+    /** {@return the time on the database's clock, which dates parked entities and dead items; empty if the store hides it} */
+    default Optional<Instant> databaseTime() {
+        return Optional.empty();
     }
 
     /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import java.time.Instant;
 import java.util.List;
 
 /**
@@ -43,4 +44,25 @@ public interface ParkedEntities {
      * @return false if the entity is not parked
      */
     boolean discard(EntityRef entity);
+
+    /**
+     * Requeues, as {@link #requeue()} does, the entities that were parked at or before a time.
+     *
+     * @param until a time by the {@linkplain Inspector#databaseTime() database's clock}
+     * @return the number of entities
+     */
+    default long requeueUntil(Instant until) {
+        throw new UnsupportedOperationException("this implementation cannot requeue up to a time");
+    }
+
+    /**
+     * Discards and counts exactly the events that an entity had when it was listed. Its later events are delivered
+     * normally, also if they are parked by now.
+     *
+     * @param reviewed a result of {@link #list}
+     * @return false if the entity is not parked, or was retried after it was listed
+     */
+    default boolean discardReviewed(ParkedEntity reviewed) {
+        throw new UnsupportedOperationException("this implementation cannot discard reviewed events");
+    }
 }

@@ -378,6 +378,18 @@ public interface Queue {
     }
 
     /**
+     * Requeues, as {@link #requeue(String, String)} does, the items that became dead at or before a time.
+     *
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @param until a time by the {@linkplain Inspector#databaseTime() database's clock}
+     * @return the number of requeued items
+     */
+    default long requeueUntil(String tenant, String instance, Instant until) {
+        throw new UnsupportedOperationException("this implementation cannot requeue up to a time");
+    }
+
+    /**
      * Makes an instance's dead items available again and resets their failure counts.
      *
      * @param tenant the instance's tenant

@@ -22,6 +22,7 @@ import dev.fanout.spi.DeclarationChanges;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.internal.ParkedSelections;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -215,6 +217,63 @@ public final class DefaultChildren<T> implements Children<T> {
     @Override
     public long discardByCause(String child, String cause) {
         return requestByCause(child, causeKey(cause), Wish.DISCARD);
+    }
+
+    @Override
+    public ParkedPage searchParked(String child, String tenant, String id, String cause, String from, int limit) {
+        Objects.requireNonNull(from, "from");
+        checkLimit(limit, "parked entities");
+        if (!Objects.requireNonNull(tenant, "tenant").isEmpty()) {
+            EntityRef.checkTenant(tenant);
+        }
+        checkSearchText(id, "id");
+        checkSearchText(cause, "cause");
+        Attachment attachment = attached(child);
+        return ParkedPages.read(
+                from, limit, (after, size) -> selections().search(attachment, tenant, id, cause, after, size));
+    }
+
+    private static void checkSearchText(String text, String name) {
+        if (Objects.requireNonNull(text, name).length() > 1_000 || text.indexOf(0) >= 0) {
+            throw new IllegalArgumentException(
+                    "cannot search for this " + name + "; use at most 1,000 characters, and no NUL character");
+        }
+    }
+
+    @Override
+    public long requeueUntil(String child, @Nullable String cause, Instant until) {
+        Objects.requireNonNull(until, "until");
+        String key = cause == null ? null : causeKey(cause);
+        Attachment attachment = attached(child);
+        List<ParkedSelections.Selected> selected =
+                selections().select(attachment, key, null, until, ParkedSelections.UNBOUNDED);
+        long entities = selections().requestSelected(attachment, selected, Wish.REQUEUE);
+        engine.changed();
+        return entities;
+    }
+
+    @Override
+    public ParkedReview reviewParked(String child, @Nullable String cause, @Nullable EntityRef entity) {
+        return reviews(child, cause, entity).review();
+    }
+
+    @Override
+    public OptionalLong discardReviewed(
+            String child, @Nullable String cause, @Nullable EntityRef entity, String token) {
+        OptionalLong entities = reviews(child, cause, entity).discard(Objects.requireNonNull(token, "token"));
+        engine.changed();
+        return entities;
+    }
+
+    private ParkedReviews reviews(String child, @Nullable String cause, @Nullable EntityRef entity) {
+        return new ParkedReviews(selections(), attached(child), cause == null ? null : causeKey(cause), entity);
+    }
+
+    private ParkedSelections selections() {
+        if (engine.store().parked() instanceof ParkedSelections selections) {
+            return selections;
+        }
+        throw new UnsupportedOperationException("this store cannot search or select parked entities");
     }
 
     private long requestByCause(String child, String key, Wish wish) {

@@ -15,7 +15,10 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.internal.DocumentOperations;
+import dev.fanout.spi.internal.NodeVersions;
+import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.TableSizes;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -23,7 +26,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Inspector} on an engine's store. */
 public final class DefaultInspector implements Inspector {
@@ -68,6 +74,39 @@ public final class DefaultInspector implements Inspector {
                         .map(DefaultInspector::node)
                         .sorted(Comparator.comparing(Node::name))
                         .toList());
+    }
+
+    @Override
+    public List<NodeStatus> nodes() {
+        Leases leases = engine.requireOpen().leases();
+        Survey survey = leases.survey();
+        Map<Long, Integer> versions = leases instanceof NodeVersions stored ? stored.schemaVersions() : Map.of();
+        return survey.nodes().stream()
+                .map(stored -> nodeStatus(stored, survey, versions.get(stored.no())))
+                .sorted(Comparator.comparing(NodeStatus::name).thenComparingLong(NodeStatus::number))
+                .toList();
+    }
+
+    private static NodeStatus nodeStatus(Leases.Node stored, Survey survey, @Nullable Integer version) {
+        return new NodeStatus(
+                stored.no(),
+                stored.name(),
+                version == null ? OptionalInt.empty() : OptionalInt.of(version),
+                stored.heartbeat(),
+                stored.leaseLength(),
+                node(stored).children(),
+                survey.leases().stream()
+                        .filter(lease -> lease.node().equals(OptionalLong.of(stored.no())))
+                        .map(Leases.Held::resource)
+                        .filter(resource -> !survey.ended().contains(resource))
+                        .collect(Collectors.toSet()));
+    }
+
+    @Override
+    public Optional<Instant> databaseTime() {
+        return engine.requireOpen().parked() instanceof ParkedSelections selections
+                ? Optional.of(selections.now())
+                : Optional.empty();
     }
 
     @Override

@@ -24,7 +24,9 @@ import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Queues.Registration;
+import dev.fanout.spi.internal.BoundedUnparking;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -165,6 +167,27 @@ public final class DefaultQueue implements Queue {
             return unpark(Optional.of(Objects.requireNonNull(entity, "entity")), Wish.DISCARD) > 0;
         }
 
+        @Override
+        public long requeueUntil(Instant until) {
+            return unparkUntil(Optional.empty(), Objects.requireNonNull(until, "until"), 0);
+        }
+
+        @Override
+        public boolean discardReviewed(ParkedEntity reviewed) {
+            return unparkUntil(Optional.of(reviewed.entity()), reviewed.lastTriedAt(), reviewed.waiting()) > 0;
+        }
+
+        private long unparkUntil(Optional<EntityRef> entity, Instant until, long discards) {
+            if (!(queues().blocks() instanceof BoundedUnparking blocks)) {
+                throw new UnsupportedOperationException("this store cannot select an instance's parked entities");
+            }
+            long entities = blocks.unparkUntil(name, instance.tenant(), instance.id(), entity, until, discards);
+            if (entities == 0) {
+                requireKnown();
+            }
+            return entities;
+        }
+
         private long unpark(Optional<EntityRef> entity, Wish wish) {
             long entities = queues().blocks().unpark(name, instance.tenant(), instance.id(), entity, wish);
             if (entities == 0) {
@@ -249,6 +272,14 @@ public final class DefaultQueue implements Queue {
                 DeliveryInterceptorDecorator.consumer(engine.engineConfig().fanoutInterceptorChain(), current, spec));
         ConsumerSpec routed = engine.declaredInstances().consumer(name, this::currentName, intercepted);
         return engine.consumerManager().consume(current, itemUpcaster.consumer(routed));
+    }
+
+    @Override
+    public long requeueUntil(String tenant, String instance, Instant until) {
+        InstanceSpec named = named(tenant, instance);
+        long requeued = itemClaimer().requeueUntil(named.tenant(), named.id(), Objects.requireNonNull(until, "until"));
+        checkKnown(requeued == 0 ? List.of() : List.of(requeued));
+        return requeued;
     }
 
     @Override

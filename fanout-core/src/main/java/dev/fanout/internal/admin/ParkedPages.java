@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -22,9 +23,14 @@ final class ParkedPages {
     private ParkedPages() {}
 
     static ParkedPage read(Parked parked, Attachment attachment, Optional<String> cause, String from, int limit) {
+        return read(from, limit, (after, size) -> parked.page(attachment, cause, after, size));
+    }
+
+    static ParkedPage read(
+            String from, int limit, BiFunction<Position, Integer, List<Map.Entry<Position, ParkedEntity>>> query) {
         int size = Math.min(limit, Integer.MAX_VALUE - 1);
         // The extra entity shows whether another page follows.
-        List<Map.Entry<Position, ParkedEntity>> found = parked.page(attachment, cause, parse(from), size + 1);
+        List<Map.Entry<Position, ParkedEntity>> found = query.apply(parse(from), size + 1);
         return new ParkedPage(
                 found.stream().limit(size).map(Map.Entry::getValue).toList(),
                 found.size() > size ? Optional.of(format(found.get(size - 1).getKey())) : Optional.empty());

@@ -257,6 +257,7 @@ final class AuditState {
         State healthy = waiting ? State.WAITING : active;
         return new Checkpoint(
                 context.audit().child() == null,
+                context.audit().canRepair(),
                 error != null ? State.FAILING : healthy,
                 new Progress(
                         progress.pass(),

@@ -18,6 +18,7 @@ import dev.fanout.spi.Claims.Holding;
 import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -343,6 +344,30 @@ public final class ItemClaimer {
                     + "': settle it there; none of these items was changed");
         }
         return claimed;
+    }
+
+    /** Requeues the items of an instance that became dead up to a time, and returns their number. */
+    public long requeueUntil(String tenant, String instance, Instant until) {
+        Line line = claims.line(queue, tenant, instance).orElse(null);
+        if (line == null) {
+            return 0;
+        }
+        // With a time in the future, an item that dies again would otherwise be requeued without end.
+        Set<Long> seen = new HashSet<>();
+        long requeued = 0;
+        while (true) {
+            List<Long> page = new ArrayList<>();
+            for (Claims.Dead dead : claims.dead(List.of(line.no()), 5_000)) {
+                if (!dead.diedAt().isAfter(until) && seen.add(dead.claim().no())) {
+                    page.add(dead.claim().no());
+                }
+            }
+            if (page.isEmpty()) {
+                depths.requeued(line);
+                return requeued;
+            }
+            requeued += claims.requeue(line.no(), Optional.of(page));
+        }
     }
 
     /** Lists the dead items of an instance. */

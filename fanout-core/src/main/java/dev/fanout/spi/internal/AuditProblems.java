@@ -28,16 +28,18 @@ public final class AuditProblems {
                     name,
                     "the store is wrong: " + audit.missing() + " missing, " + audit.different() + " different and "
                             + audit.excess() + " excess entries",
-                    "List them with `fanout audit " + name + "`, and find their cause. Then run `fanout audit repair "
-                            + name + " --max N`" + (audit.shadow() ? "." : ", or rebuild the child.")));
+                    "List them with `fanout audit " + name + "`, and find their cause. " + correction(audit)));
         }
         audit.repairRefusal()
                 .ifPresent(why -> problems.add(error(
                         "audit_repair_refused",
                         name,
                         why,
-                        "Check that the expected values are right. Then run `fanout audit repair " + name
-                                + " --max N` with a sufficient cap, or correct the store in another way.")));
+                        "Check that the expected values are right. "
+                                + (audit.repairable()
+                                        ? "Then run `fanout audit repair " + name
+                                                + " --max N` with a sufficient cap, or correct the store in another way."
+                                        : correction(audit)))));
         if (audit.state() == State.STOPPED) {
             problems.add(error(
                     "audit_stopped",
@@ -83,6 +85,13 @@ public final class AuditProblems {
                             + name + ".allow-partial=true."));
         }
         return problems;
+    }
+
+    private static String correction(Summary audit) {
+        String first = audit.repairable()
+                ? "Then run `fanout audit repair " + audit.name() + " --max N`"
+                : "The audit only reads this store, so correct the entries yourself";
+        return first + (audit.shadow() ? "." : ", or rebuild the child.");
     }
 
     private static Status.Problem error(String kind, String audit, String cause, String remedy) {

@@ -120,6 +120,7 @@ public interface AuditRecords {
      */
     record Checkpoint(
             boolean shadow,
+            boolean repairable,
             State state,
             Progress progress,
             @Nullable Pass lastPass,

@@ -128,6 +128,12 @@ final class AuditCommands implements Action {
         public Exit run(Session session) {
             checkOptions();
             Summary reviewed = read(session, name.value);
+            if (!reviewed.repairable()) {
+                throw new CommandFailure(
+                        Exit.FAILED,
+                        "nothing was changed: the audit " + reviewed.name() + " only reads its store",
+                        "Correct the entries yourself, or implement AuditedStore.repair and canRepair.");
+            }
             if (max == null && reviewed.findings() == 0) {
                 session.output().result(AuditReport.json(reviewed), reviewed.name() + " has no findings.");
                 return Exit.OK;

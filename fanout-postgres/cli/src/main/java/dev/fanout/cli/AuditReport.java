@@ -61,7 +61,10 @@ final class AuditReport {
         if (audit.different() > 0 && !payloads) {
             lines.add("Add --payloads to see the differing fields.");
         }
-        if (audit.findings() > 0 && audit.findings() <= Audit.MAX_REPAIRS) {
+        if (audit.findings() > 0 && !audit.repairable()) {
+            lines.add("The audit only reads this store, so correct the entries yourself"
+                    + (audit.shadow() ? "." : ", or rebuild the child."));
+        } else if (audit.findings() > 0 && audit.findings() <= Audit.MAX_REPAIRS) {
             lines.add("If the expected values are right, run: "
                     + session.command("audit repair --max " + audit.findings(), audit.name()));
         }

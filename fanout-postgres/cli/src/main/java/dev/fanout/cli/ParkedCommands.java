@@ -287,10 +287,16 @@ final class ParkedCommands {
         @Override
         public Exit run(Session session) {
             selection.validate();
+            ParkedSelection.ReviewedDiscard discard = selection.review(session);
             confirmation.require(
-                    session,
-                    "discard " + selection.describe(session) + ", which " + selection.child + " then never receives");
-            return requested(session, selection.child, "discard", selection.discard(session));
+                    session, "discard " + discard.description() + ", which " + selection.child + " then never receives");
+            long entities = discard.request()
+                    .get()
+                    .orElseThrow(() -> new CommandFailure(
+                            Exit.FAILED,
+                            "nothing was discarded: the parked events have changed since they were counted",
+                            "Run the command again. If they keep changing, pause " + selection.child + " first."));
+            return requested(session, selection.child, "discard", entities);
         }
     }
 }

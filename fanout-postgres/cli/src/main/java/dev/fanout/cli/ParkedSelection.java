@@ -6,6 +6,8 @@ import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntities;
 import dev.fanout.ParkedEntity;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -78,36 +80,43 @@ final class ParkedSelection {
         return cause != null ? children.requeueByCause(child, cause) : children.requeue(child);
     }
 
-    /** Describes what {@link #discard} would select now. Fails if a named entity is not parked. */
-    String describe(Session session) {
+    /**
+     * A discard that is bound to the events that were parked when it was prepared.
+     *
+     * @param description names those events
+     * @param request returns the number of entities, or empty if the events have changed
+     */
+    record ReviewedDiscard(String description, Supplier<OptionalLong> request) {}
+
+    /** Prepares the discard of what is selected now. Fails if a named entity is not parked. */
+    ReviewedDiscard review(Session session) {
+        EntityRef entity = type != null && id != null ? tenant.entity(type, id) : null;
+        Optional<ParkedEntities> ofInstance = ofInstance(session);
+        if (ofInstance.isPresent()) {
+            if (entity == null) {
+                throw CommandFailure.usage(
+                        "an instance's entities are discarded one at a time", "Give TYPE ID instead of --all.");
+            }
+            ParkedEntity parked = find(session, child, ofInstance, entity);
+            return new ReviewedDiscard(
+                    events(parked.waiting()) + " of " + entity,
+                    () -> ofInstance.get().discardReviewed(parked) ? OptionalLong.of(1) : OptionalLong.empty());
+        }
         Children<?> children = session.fanout().children();
-        if (type != null && id != null) {
-            ParkedEntity parked = find(session, child, ofInstance(session), tenant.entity(type, id));
-            return Text.count(parked.waiting(), "parked event", "parked events") + " of " + parked.entity();
+        Children.ParkedReview review = children.reviewParked(child, cause, entity);
+        if (entity != null && review.entities() == 0) {
+            throw notParked(session, child, entity);
         }
-        if (instance != null) {
-            throw CommandFailure.usage(
-                    "an instance's entities are discarded one at a time", "Give TYPE ID instead of --all.");
-        }
-        long entities = children.parkedCauses(child, Integer.MAX_VALUE).stream()
-                .filter(group -> cause == null || group.key().equals(cause))
-                .mapToLong(Children.ParkedCause::entities)
-                .sum();
-        return "the parked events of every entity" + (cause == null ? "" : " with cause " + cause) + " (now "
-                + Text.entities(entities) + ")";
+        String owners = entity != null
+                ? entity.toString()
+                : Text.entities(review.entities()) + (cause == null ? "" : " with cause " + cause);
+        return new ReviewedDiscard(
+                events(review.events()) + " of " + owners,
+                () -> children.discardReviewed(child, cause, entity, review.token()));
     }
 
-    long discard(Session session) {
-        Children<?> children = session.fanout().children();
-        if (type != null && id != null) {
-            Optional<ParkedEntities> ofInstance = ofInstance(session);
-            EntityRef entity = tenant.entity(type, id);
-            return one(
-                    session,
-                    entity,
-                    ofInstance.isPresent() ? ofInstance.get().discard(entity) : children.discard(child, entity));
-        }
-        return cause != null ? children.discardByCause(child, cause) : children.discard(child);
+    private static String events(long number) {
+        return Text.count(number, "parked event", "parked events");
     }
 
     private Optional<ParkedEntities> ofInstance(Session session) {

@@ -62,6 +62,18 @@ class AuditCommandsTest {
     }
 
     @Test
+    void suggests_no_repair_for_a_read_only_store() {
+        maps.readOnly = true;
+        maps.stored.remove("1");
+        run("audit run index --timeout 60s").exits(2);
+
+        assertThat(run("audit show index").exits(2).out() + run("status --json").out())
+                .contains("only reads this store")
+                .doesNotContain("audit repair");
+        assertThat(run("audit repair index --max 1 --yes").exits(4).err()).contains("only reads its store");
+    }
+
+    @Test
     void shows_findings_as_text_with_fields_only_on_request_and_repairs_them() {
         assertThat(run("status").exits(0).out()).containsPattern("index \\(shadow\\) +idle +0 +0 +0 +\\w+ ago +5 ");
         assertThat(run("audit repair index").exits(0).out()).contains("no findings");

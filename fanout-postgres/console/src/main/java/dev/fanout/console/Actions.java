@@ -2,14 +2,13 @@
 package dev.fanout.console;
 
 import dev.fanout.Children;
-import dev.fanout.EntityRef;
+import dev.fanout.ParkedEntities;
 import dev.fanout.Queue;
 import dev.fanout.Rebuilds;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,8 +35,8 @@ final class Actions {
 
     private Action parse() {
         return switch (name) {
-            case "requeue" -> onParked(false);
-            case "discard" -> onParked(true);
+            case "requeue" -> new ParkedActions(name, exchange, child()).requeue();
+            case "discard" -> new ParkedActions(name, exchange, child()).discard();
             case "pause" -> onChild("", null, Result.PAUSED, () -> count(children.pause(child())));
             case "resume" -> onChild("", null, Result.RESUMED, () -> count(children.resume(child())));
             case "rebuild" -> rebuild();
@@ -56,57 +55,6 @@ final class Actions {
 
     private String child() {
         return snapshot.child(exchange.required("child")).name();
-    }
-
-    /** The scope is explicit, so that a lost parameter cannot widen a discard to all entities. */
-    private Action onParked(boolean discard) {
-        String child = child();
-        String target;
-        String affected;
-        String example = "";
-        Supplier<Long> change;
-        switch (exchange.required("scope")) {
-            case "entity" -> {
-                EntityRef entity = exchange.entity();
-                target = " tenant=" + Action.quoted(entity.tenant()) + " type=" + Action.quoted(entity.type()) + " id="
-                        + Action.quoted(entity.id());
-                affected = "the entity " + entity;
-                change = () -> count(discard ? children.discard(child, entity) : children.requeue(child, entity));
-            }
-            case "cause" -> {
-                String cause = exchange.required("cause");
-                target = " cause=" + Action.quoted(cause);
-                affected = "every entity in this group";
-                Optional<Children.ParkedCause> group =
-                        discard && !exchange.confirmed() ? group(child, cause) : Optional.empty();
-                if (group.isPresent()) {
-                    affected = "the " + Formats.entities(group.get().entities()) + " with a cause like the one below";
-                    example = group.get().example();
-                }
-                change = () -> discard ? children.discardByCause(child, cause) : children.requeueByCause(child, cause);
-            }
-            case "all" -> {
-                target = " scope=all";
-                affected = "all parked entities (now "
-                        + Formats.count(snapshot.child(child).parked(), "event", "events") + ")";
-                change = () -> discard ? children.discard(child) : children.requeue(child);
-            }
-            default -> throw Refusal.invalid("The parameter \"scope\" must be entity, cause or all.");
-        }
-        if (!discard) {
-            return onChild(target, null, Result.REQUEUED, change);
-        }
-        String warning = "This discards the parked events of " + affected + ". " + child
-                + " will not receive them unless you rebuild it. Later events are delivered normally.";
-        Page confirmation = confirmation("Discard parked events of " + child + "?", warning, "Discard");
-        confirmation.model().with("example", example);
-        return onChild(target, confirmation, Result.DISCARDED, change);
-    }
-
-    private Optional<Children.ParkedCause> group(String child, String key) {
-        return children.parkedCauses(child, ChildPage.MAX_CAUSES).stream()
-                .filter(group -> group.key().equals(key))
-                .findFirst();
     }
 
     private Action rebuild() {
@@ -173,6 +121,7 @@ final class Actions {
         String tenant = exchange.tenant();
         String instance = exchange.required("instance");
         Queue queue = exchange.fanout().queue(child);
+        Instant until = exchange.until();
         return new Action(
                 name,
                 "child=" + Action.quoted(child) + " tenant=" + Action.quoted(tenant) + " instance="
@@ -180,21 +129,24 @@ final class Actions {
                 null,
                 exchange.url("/queue", "name", child, "tenant", tenant, "instance", instance),
                 dead ? Result.ITEMS_REQUEUED : Result.REQUEUED,
-                () -> dead
-                        ? queue.requeue(tenant, instance)
-                        : queue.parked(tenant, instance).requeue());
+                () -> {
+                    if (dead) {
+                        return until == null
+                                ? queue.requeue(tenant, instance)
+                                : queue.requeueUntil(tenant, instance, until);
+                    }
+                    ParkedEntities parked = queue.parked(tenant, instance);
+                    return until == null ? parked.requeue() : parked.requeueUntil(until);
+                });
     }
 
     private Page confirmation(String question, String warning, String label) {
-        String[] target = Arrays.stream(new String[] {"child", "scope", "cause", "tenant", "type", "id"})
-                .flatMap(parameter -> List.of(parameter, exchange.optional(parameter)).stream())
-                .toArray(String[]::new);
         Model model = new Model()
                 .with("warning", warning)
                 .with("label", label)
                 .with("example", "")
                 .with("rebuild", name.equals("rebuild"))
-                .with("url", exchange.url("/actions/" + name, target))
+                .with("url", exchange.url("/actions/" + name, "child", child()))
                 .with("back", exchange.childUrl(child()));
         return new Page("confirm", question, 0, model);
     }

@@ -28,6 +28,9 @@ final class AuditActions {
 
     /** The confirmation page passes on the numbers that it showed. Their sum is the cap of the repair. */
     Action repair() {
+        if (!audit.repairable()) {
+            throw refusal("The audit only reads this store. Correct the entries yourself.");
+        }
         if (audit.findings() == 0) {
             return action(" max=0", null, Result.REPAIR_REQUESTED, () -> 0L);
         }

@@ -120,7 +120,7 @@ final class AuditPages {
                 .with("cutAt", audit.findings() > findings.size() ? findings.size() : 0)
                 .with("fieldsShown", exchange.showPayloads())
                 .with("run", exchange.button("Start a pass", "run-audit", "audit", name))
-                .with("repair", exchange.button("Repair", "repair-audit", "audit", name));
+                .with("repair", audit.repairable() ? exchange.button("Repair", "repair-audit", "audit", name) : null);
         return new Page("audit", name, 2, model);
     }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class ChildPage {
 
     private static final int PAGE_SIZE = 25;
-    static final int MAX_CAUSES = 20;
+    private static final int MAX_CAUSES = 20;
 
     private final Exchange exchange;
     private final ChildSummary child;
@@ -114,6 +114,7 @@ final class ChildPage {
         Children<?> children = exchange.fanout().children();
         String cause = exchange.optional("cause");
         String from = exchange.optional("from");
+        model.with("until", exchange.readUntil());
         Children.ParkedPage page = children.parkedPage(name, cause.isEmpty() ? null : cause, from, PAGE_SIZE);
         List<Children.ParkedCause> causes = children.parkedCauses(name, MAX_CAUSES + 1);
         model.withList(
@@ -126,13 +127,14 @@ final class ChildPage {
                                 .map(parked -> parkedRow(exchange, name, parked))
                                 .toList())
                 .with("filtered", !cause.isEmpty())
+                .with("searchUrl", exchange.url("/parked", "child", name))
                 .with("allUrl", pageUrl("", ""))
                 .with("firstUrl", from.isEmpty() ? "" : pageUrl(cause, ""))
                 .with("nextUrl", page.next().map(next -> pageUrl(cause, next)))
                 .with("paged", !from.isEmpty() || page.next().isPresent())
                 .with(
                         "requeueAll",
-                        withId("requeue-all", exchange.button("Requeue all", "requeue", "child", name, "scope", "all")))
+                        withId("requeue-all", exchange.bulkButton("Requeue all", "requeue", "child", name, "scope", "all")))
                 .with(
                         "discardAll",
                         withId(
@@ -157,7 +159,7 @@ final class ChildPage {
                 .with("at", Formats.time(cause.oldest()))
                 .with("chosen", cause.key().equals(exchange.optional("cause")))
                 .with("url", pageUrl(cause.key(), ""))
-                .with("requeue", exchange.button("Requeue", "requeue", target))
+                .with("requeue", exchange.bulkButton("Requeue", "requeue", target))
                 .with("discard", exchange.button("Discard…", "discard", target));
     }
 

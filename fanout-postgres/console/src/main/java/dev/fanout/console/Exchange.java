@@ -7,6 +7,8 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import java.net.URLEncoder;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.TreeMap;
@@ -41,6 +43,24 @@ record Exchange(Fanout<?> fanout, boolean writable, boolean showPayloads, Consol
 
     boolean confirmed() {
         return optional("confirmed").equals("yes");
+    }
+
+    /** Returns the time at which the page with the submitted button was read, or null if the form has none. */
+    @Nullable
+    Instant until() {
+        try {
+            return optional("until").isEmpty() ? null : Instant.parse(optional("until"));
+        } catch (DateTimeParseException e) {
+            throw Refusal.invalid("The parameter \"until\" must be a time such as 2030-01-31T12:00:00Z.");
+        }
+    }
+
+    /**
+     * Returns the page value {@code until}, which limits the page's requeue buttons to what has failed so far. MUST be read
+     * before the entities and items that the page shows.
+     */
+    String readUntil() {
+        return writable ? fanout.inspect().databaseTime().map(Instant::toString).orElse("") : "";
     }
 
     String tenant() {
@@ -85,8 +105,16 @@ record Exchange(Fanout<?> fanout, boolean writable, boolean showPayloads, Consol
                         .with("label", label)
                         .with("action", action)
                         .with("buttonId", "")
+                        .with("bounded", false)
                         .with("url", url("/actions/" + action, target))
                 : null;
+    }
+
+    /** Returns a button that also sends the page's {@code until}. That is a field, so a refresh does not replace the form. */
+    @Nullable
+    Model bulkButton(String label, String action, String... target) {
+        Model button = button(label, action, target);
+        return button == null ? null : button.with("bounded", true);
     }
 
     /** Returns the values of the template {@code entity-link}. */

@@ -39,6 +39,7 @@ final class QueuePages {
                 ? snapshot.children().stream().filter(QueuePages::isQueue).toList()
                 : List.of(queue(exchange, snapshot));
         Model model = new Model()
+                .with("until", exchange.readUntil())
                 .withList(
                         "queues",
                         queues.stream()
@@ -133,7 +134,7 @@ final class QueuePages {
                         "requeue",
                         depth.dead() == 0
                                 ? null
-                                : exchange.button(
+                                : exchange.bulkButton(
                                         "Requeue dead",
                                         "requeue-dead",
                                         "child",
@@ -156,11 +157,13 @@ final class QueuePages {
             throw Refusal.notFound(
                     "The queue " + name + " has no instance \"" + id + "\" in the tenant \"" + tenant + "\".");
         }
+        String until = exchange.readUntil();
         List<Queue.Dead> dead = queue.dead(tenant, id, ROWS + 1);
         List<ParkedEntity> parked = queue.parked(tenant, id).list(ROWS + 1);
         String[] target = {"child", name, "tenant", tenant, "instance", id};
         Model model = new Model()
                 .with("name", name)
+                .with("until", until)
                 .with("queueUrl", exchange.url("/queues", "name", name))
                 .with("tenant", tenant)
                 .with("instance", id)
@@ -173,7 +176,7 @@ final class QueuePages {
                                 .map(item -> dead(exchange, item))
                                 .toList())
                 .with("deadCutAt", dead.size() > ROWS ? ROWS : 0)
-                .with("requeueDead", exchange.button("Requeue all", "requeue-dead", target))
+                .with("requeueDead", exchange.bulkButton("Requeue all", "requeue-dead", target))
                 .withList(
                         "parked",
                         parked.stream()
@@ -181,7 +184,7 @@ final class QueuePages {
                                 .map(entity -> parked(exchange, entity))
                                 .toList())
                 .with("parkedCutAt", parked.size() > ROWS ? ROWS : 0)
-                .with("requeueParked", exchange.button("Requeue all", "requeue-parked", target));
+                .with("requeueParked", exchange.bulkButton("Requeue all", "requeue-parked", target));
         return new Page("queue", name + " " + id, REFRESH_SECONDS, model);
     }
 

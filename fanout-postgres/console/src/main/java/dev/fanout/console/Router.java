@@ -41,13 +41,16 @@ final class Router {
         Page show(Exchange exchange, Snapshot snapshot);
     }
 
-    private static final Map<String, View> VIEWS = Map.of(
+    private final NodesPage nodes = new NodesPage();
+    private final Map<String, View> views = Map.of(
             "/", OverviewPage::show,
             "/child", ChildPage::show,
             "/queues", QueuePages::list,
             "/queue", QueuePages::instance,
             "/documents", DocumentPages::show,
             "/audits", AuditPages::show,
+            "/parked", ParkedSearchPage::show,
+            "/nodes", (exchange, snapshot) -> nodes.show(exchange),
             "/entity", EntityPage::show);
 
     private final Templates templates = new Templates();
@@ -89,7 +92,7 @@ final class Router {
         if (asset != null) {
             return response(200, Map.of("Content-Type", asset.contentType()), Assets.read(asset.resource()));
         }
-        View view = VIEWS.get(path.isEmpty() ? "/" : path);
+        View view = views.get(path.isEmpty() ? "/" : path);
         if (view == null) {
             throw Refusal.notFound("The console has no page at this address.");
         }

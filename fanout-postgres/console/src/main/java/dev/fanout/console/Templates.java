@@ -51,6 +51,8 @@ final class Templates {
                 .with("inQueues", section.equals("queues"))
                 .with("inDocuments", section.equals("documents"))
                 .with("inAudits", section.equals("audits"))
+                .with("inParked", section.equals("parked"))
+                .with("inNodes", section.equals("nodes"))
                 .with("inEntity", section.equals("entity"))
                 .with("result", Result.message(exchange));
         model.with("content", template(page.template()).execute(model));

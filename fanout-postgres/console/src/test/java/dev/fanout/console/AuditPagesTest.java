@@ -83,6 +83,17 @@ class AuditPagesTest {
             assertThat(maps.stored).isEqualTo(maps.expected);
             assertThat(reader.page("/audits")).contains("No findings");
 
+            maps.readOnly = true;
+            maps.stored.remove("1");
+            tool.audits().run("index");
+            eventually(tool, audit -> audit.findings() == 1);
+            assertThat(writer.page(PAGE) + writer.page("/"))
+                    .contains("only reads this store")
+                    .doesNotContain("repair-audit", "audit repair");
+            assertThat(writer.submit(question, "repair-audit", "confirmed", "yes")
+                            .status())
+                    .isEqualTo(409);
+
             maps.down = true;
             tool.audits().run("index");
             eventually(tool, audit -> audit.state() == Audits.State.FAILING);

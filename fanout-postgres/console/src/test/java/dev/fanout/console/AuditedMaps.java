@@ -16,6 +16,7 @@ final class AuditedMaps implements AuditedStore {
     final Map<String, String> expected = new ConcurrentHashMap<>();
     final Map<String, String> stored = new ConcurrentHashMap<>();
     volatile boolean down;
+    volatile boolean readOnly;
 
     AuditedMaps() {
         for (int id = 1; id <= 5; id++) {
@@ -74,7 +75,7 @@ final class AuditedMaps implements AuditedStore {
 
     @Override
     public boolean canRepair() {
-        return true;
+        return !readOnly;
     }
 
     @Override

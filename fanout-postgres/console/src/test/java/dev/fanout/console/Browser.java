@@ -53,6 +53,11 @@ final class Browser {
     /** Submits the first form of a page whose URL contains a match of the pattern. */
     Reply submit(Reply page, String pattern, String... fields) {
         Map<String, String> form = new HashMap<>(Map.of("csrf", page.token()));
+        String body = page.find("method=\"post\" action=\"[^\"]*" + pattern + "[^\"]*\"(.*?)</form>");
+        Matcher until = Pattern.compile("name=\"until\" value=\"([^\"]*)\"").matcher(body);
+        if (until.find()) {
+            form.put("until", until.group(1));
+        }
         for (int i = 0; i < fields.length; i += 2) {
             form.put(fields[i], fields[i + 1]);
         }

@@ -132,6 +132,7 @@ class ChromiumTest {
             eventually(() -> assertThat(find("#problems").getText()).contains("shipping", CAUSE));
             eventually(() -> assertThat(find("#plot-lag canvas").isDisplayed()).isTrue());
             assertPageIsSound();
+            assertFreshPlotHasDistinctTicks();
 
             // A parked event does not count as lag, so a pause provides a backlog.
             application.children().pause("shipping");
@@ -170,6 +171,25 @@ class ChromiumTest {
 
             repairFindings(application, maps);
         }
+    }
+
+    /** Runs the script again without stored samples, and records the first labels that it draws for one sample. */
+    private void assertFreshPlotHasDistinctTicks() {
+        Object labels = browser.executeAsyncScript("""
+                const done = arguments[0], known = new Set(document.querySelectorAll("canvas")), labels = new Set();
+                const fillText = CanvasRenderingContext2D.prototype.fillText;
+                CanvasRenderingContext2D.prototype.fillText = function (text, ...position) {
+                  if (!known.has(this.canvas) && String(text).includes(":")) {
+                    labels.add(text);
+                    setTimeout(() => done([...labels]));
+                  }
+                  return fillText.call(this, text, ...position);
+                };
+                Storage.prototype.getItem = () => null;
+                document.head.append(Object.assign(document.createElement("script"), { src: "/assets/console.js" }));
+                """);
+        assertThat((List<?>) labels).hasSizeGreaterThan(1);
+        browser.navigate().refresh();
     }
 
     /** Continues from the overview, so that the audit's pages need no second browser. */

@@ -4,6 +4,7 @@
 create table ${schema}.audit_run (
     name                   text        primary key,
     shadow                 boolean     not null,
+    repairable             boolean     not null default true,
     max_age                interval    not null, -- of the last complete pass
     created_at             timestamptz not null default clock_timestamp(),
     seen_at                timestamptz not null default clock_timestamp(),
@@ -58,7 +59,8 @@ select r.name, r.shadow,
        r.last_pass, r.last_pass_started_at, r.last_pass_completed_at, r.last_pass_checked, r.last_pass_skipped,
        greatest(clock_timestamp() - coalesce(r.last_pass_completed_at, r.created_at), '0') as age,
        r.error, r.repair_refusal, r.limitations,
-       clock_timestamp() - coalesce(r.last_pass_completed_at, r.created_at) > r.max_age as overdue
+       clock_timestamp() - coalesce(r.last_pass_completed_at, r.created_at) > r.max_age as overdue,
+       r.repairable
   from ${schema}.audit_run r
  cross join lateral (select count(*) filter (where k.kind = 'missing') as missing,
                             count(*) filter (where k.kind = 'different') as different,

@@ -105,6 +105,7 @@ final class AuditTable {
                 lastPass,
                 since.isBefore(now) ? Duration.between(since, now) : Duration.ZERO,
                 Optional.ofNullable(checkpoint.error()),
-                Optional.ofNullable(checkpoint.repairRefusal()));
+                Optional.ofNullable(checkpoint.repairRefusal()),
+                checkpoint.repairable());
     }
 }

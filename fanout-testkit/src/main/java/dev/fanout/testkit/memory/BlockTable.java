@@ -85,13 +85,14 @@ final class BlockTable {
     }
 
     /** Unparks an entity and returns the number of discarded events. */
-    long unpark(BlockRow blockRow, boolean discard) {
+    long unpark(BlockRow blockRow, long discards) {
         Block was = blockRow.block();
         put(
                 new Block(was.instance(), was.entityNo(), was.attempts(), false, was.cause()),
                 blockRow.partition(),
                 blockRow.triedAt());
-        return undoLog.removeIf(blockRow.events(), version -> discard);
+        long upTo = blockRow.events().keySet().stream().limit(discards).reduce(0L, Math::max);
+        return undoLog.removeIf(blockRow.events(), version -> version <= upTo);
     }
 
     /** Counts a retry if the entity is parked and due, and returns whether it is. */

@@ -108,7 +108,7 @@ final class MemoryAuditRecords implements AuditRecords {
             if (database.audits.find(audit).isEmpty()) {
                 Instant now = database.clock.instant();
                 Checkpoint first = new Checkpoint(
-                        shadow, State.IDLE, Progress.NONE, null, Counts.NONE, 0, maxAge, null, null, null);
+                        shadow, true, State.IDLE, Progress.NONE, null, Counts.NONE, 0, maxAge, null, null, null);
                 database.audits.put(audit, new AuditTable.AuditRow(first, now, now, 0, 0));
             }
             return true;

@@ -6,6 +6,9 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.spi.Blocks;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.internal.BoundedUnparking;
+import dev.fanout.spi.internal.ParkedSelections;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Implements {@link Blocks} in memory. */
-record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) implements Blocks {
+record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) implements Blocks, BoundedUnparking {
 
     @Override
     public List<Block> of(String queue, int partition) {
@@ -70,13 +73,21 @@ record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, Stor
 
     @Override
     public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish action) {
+        long discards = action == Wish.DISCARD ? Long.MAX_VALUE : 0;
+        return unparkUntil(queue, tenant, id, entity, ParkedSelections.UNBOUNDED, discards);
+    }
+
+    @Override
+    public long unparkUntil(
+            String queue, String tenant, String id, Optional<EntityRef> entity, Instant until, long discards) {
         return nodeConnection.write(() -> {
             List<BlockTable.BlockRow> selected = parked(queue, tenant, id)
+                    .filter(row -> !row.triedAt().isAfter(until))
                     .filter(row -> entity.isEmpty()
                             || entity.equals(database.entities.name(row.block().entityNo())))
                     .toList();
             selected.forEach(row ->
-                    database.queues.unparked(row.block().instance(), table().unpark(row, action == Wish.DISCARD)));
+                    database.queues.unparked(row.block().instance(), table().unpark(row, discards)));
             return (long) selected.size();
         });
     }

@@ -7,16 +7,20 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked;
+import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ScheduledRetries;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Parked} in memory. */
-final class MemoryParked implements Parked, ScheduledRetries {
+final class MemoryParked implements Parked, ParkedSelections, ScheduledRetries {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -98,6 +102,47 @@ final class MemoryParked implements Parked, ScheduledRetries {
     @Override
     public List<ParkedCause> causes(Layout.Attachment attachment, int limit) {
         return nodeConnection.read(() -> database.parked.causes(attachment, limit));
+    }
+
+    @Override
+    public Instant now() {
+        return nodeConnection.read(database.clock::instant);
+    }
+
+    @Override
+    public List<Map.Entry<Position, ParkedEntity>> search(
+            Layout.Attachment attachment, String tenant, String id, String cause, Position after, int limit) {
+        return page(attachment, Optional.empty(), after, Integer.MAX_VALUE).stream()
+                .filter(row -> tenant.isEmpty()
+                        || tenant.equals(row.getValue().entity().tenant()))
+                .filter(row -> contains(row.getValue().entity().id(), id)
+                        && contains(row.getValue().cause(), cause))
+                .limit(limit)
+                .toList();
+    }
+
+    private static boolean contains(String text, String part) {
+        return text.toLowerCase(Locale.ROOT).contains(part.toLowerCase(Locale.ROOT));
+    }
+
+    @Override
+    public List<Selected> select(
+            Layout.Attachment attachment,
+            @Nullable String causeKey,
+            @Nullable EntityRef entity,
+            Instant parkedUntil,
+            Instant publishedUntil) {
+        return nodeConnection.read(() -> database.parked.select(
+                attachment,
+                causeKey,
+                no -> entity == null || database.entities.name(no).equals(Optional.of(entity)),
+                parkedUntil,
+                publishedUntil));
+    }
+
+    @Override
+    public long requestSelected(Layout.Attachment attachment, List<Selected> selected, Wish action) {
+        return notifying(attachment, () -> database.parked.requestSelected(attachment, selected, action));
     }
 
     @Override

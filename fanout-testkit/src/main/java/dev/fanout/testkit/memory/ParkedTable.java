@@ -14,6 +14,7 @@ import dev.fanout.spi.Leases;
 import dev.fanout.spi.Parked.Position;
 import dev.fanout.spi.Parked.Request;
 import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.internal.ParkedSelections.Selected;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -29,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 import java.util.function.LongToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -251,6 +253,49 @@ final class ParkedTable {
 
     long requestByCause(Layout.Attachment attachment, String key, Wish action) {
         return requestEach(rows(attachment).filter(row -> row.causeKey().equals(key)), action);
+    }
+
+    List<Selected> select(
+            Layout.Attachment attachment,
+            @Nullable String key,
+            LongPredicate entities,
+            Instant parkedUntil,
+            Instant publishedUntil) {
+        return rows(attachment)
+                .filter(row -> entities.test(row.parkedKey().entity()))
+                .filter(row -> (key == null || key.equals(row.causeKey()))
+                        && !row.parkedAt().isAfter(parkedUntil))
+                .map(row -> selected(row, publishedUntil))
+                .sorted(Comparator.comparingLong(Selected::entityNo))
+                .toList();
+    }
+
+    private Selected selected(ParkedRow row, Instant publishedUntil) {
+        NavigableMap<Long, LogTable.LogRow> waiting = events(row.parkedKey());
+        long upTo = waiting.entrySet().stream()
+                .filter(event -> !event.getValue().committedAt().isAfter(publishedUntil))
+                .mapToLong(Map.Entry::getKey)
+                .max()
+                .orElse(0);
+        Collection<LogTable.LogRow> covered = waiting.headMap(upTo, true).values();
+        Instant publishedAt = covered.stream()
+                .map(LogTable.LogRow::committedAt)
+                .max(Comparator.naturalOrder())
+                .orElse(Instant.EPOCH);
+        return new Selected(row.parkedKey().entity(), row.parkedAt(), upTo, covered.size(), publishedAt);
+    }
+
+    long requestSelected(Layout.Attachment attachment, List<Selected> selected, Wish action) {
+        long requested = 0;
+        for (Selected one : selected) {
+            ParkedRow row = entities.get(new ParkedKey(attachment.no(), one.entityNo()));
+            if (row != null && row.parkedAt().equals(one.parkedAt())) {
+                undoLog.put(
+                        entities, row.parkedKey(), row.asked(new PendingRequest(requestCount++, action, one.upTo())));
+                requested++;
+            }
+        }
+        return requested;
     }
 
     /** Requests a requeue of the entities that are due, and returns their number. */

@@ -104,6 +104,11 @@
     }
   }
 
+  function timeRange() {
+    const end = samples.at(-1)?.[0] ?? Date.now() / 1000;
+    return [Math.min(samples[0]?.[0] ?? end, end - 30), end];
+  }
+
   function createPlot(name, column) {
     const box = byId("plot-" + name);
     const readout = box.parentNode.querySelector("output");
@@ -121,7 +126,8 @@
       cursor: { y: false, drag: { x: false } },
       hooks: { setCursor: [showValue] },
       scales: {
-        x: { range: (_, min, max) => [Math.min(min, max - 30), max] },
+        // uPlot widens the range of a single sample to 1,000 days, with every tick at midnight, so its range is not used.
+        x: { range: timeRange },
         y: { range: (_, min, max) => [0, Math.max(4, max * 1.15)] },
       },
       axes: [

@@ -49,7 +49,8 @@ public final class AuditRows {
                 Optional.ofNullable(lastPass(row)),
                 Duration.ofNanos(row.getLong("age") * 1_000),
                 Optional.ofNullable(row.getString("error")),
-                Optional.ofNullable(row.getString("repair_refusal")));
+                Optional.ofNullable(row.getString("repair_refusal")),
+                row.getBoolean("repairable"));
     }
 
     static Control control(ResultSet row) throws SQLException {
@@ -68,6 +69,7 @@ public final class AuditRows {
                 EventRowMapper.instant(row.getLong("now")),
                 new Checkpoint(
                         row.getBoolean("shadow"),
+                        row.getBoolean("repairable"),
                         state(row),
                         progress,
                         lastPass(row),
@@ -122,6 +124,7 @@ public final class AuditRows {
         String position = progress.position();
         Pass last = checkpoint.lastPass();
         return to.add(checkpoint.shadow())
+                .add(checkpoint.repairable())
                 .add(checkpoint.state().name().toLowerCase(Locale.ROOT))
                 .add(EventRowMapper.micros(checkpoint.maxAge()))
                 .addCause(checkpoint.error())

@@ -9,12 +9,15 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.schema.KnownMigrations;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
+import dev.fanout.spi.internal.NodeVersions;
 import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -36,7 +39,7 @@ import java.util.Set;
  *
  * <p>No clocks are compared: nodes detect a dead peer by observing its heartbeat counter.
  */
-public final class PostgresLeases implements Leases, AutoCloseable {
+public final class PostgresLeases implements Leases, NodeVersions, AutoCloseable {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -89,6 +92,21 @@ public final class PostgresLeases implements Leases, AutoCloseable {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/survey"));
                     ResultSet rows = statement.executeQuery()) {
                 return survey(rows);
+            }
+        });
+    }
+
+    @Override
+    public Map<Long, Integer> schemaVersions() {
+        return connectionRunner.autocommit("reading the versions of nodes", connection -> {
+            try (PreparedStatement statement =
+                            connection.prepareStatement(statements.get("cluster/read-node-versions"));
+                    ResultSet rows = statement.executeQuery()) {
+                Map<Long, Integer> versions = new HashMap<>();
+                while (rows.next()) {
+                    versions.put(rows.getLong(1), rows.getInt(2));
+                }
+                return versions;
             }
         });
     }

@@ -13,12 +13,14 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked;
+import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ScheduledRetries;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * Reads parked events, and records requeue and discard requests. The partition's owner executes them ({@link
  * FullCheckpointCall}).
  */
-public final class PostgresParked implements Parked, ScheduledRetries {
+public final class PostgresParked implements Parked, ParkedSelections, ScheduledRetries {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -133,11 +135,20 @@ public final class PostgresParked implements Parked, ScheduledRetries {
     }
 
     private long submit(Attachment attachment, @Nullable EntityRef entity, @Nullable String cause, Wish action) {
+        return submit(connection -> storeRequest(connection, attachment, entity, cause, action));
+    }
+
+    @FunctionalInterface
+    private interface RequestWriter {
+        long write(Connection connection) throws SQLException;
+    }
+
+    private long submit(RequestWriter writer) {
         return connectionRunner.<Long, RuntimeException>transaction("requesting a requeue or discard", connection -> {
             try (PreparedStatement begin = connection.prepareStatement(statements.get("jdbc/begin-open"))) {
                 begin.execute();
             }
-            long requested = storeRequest(connection, attachment, entity, cause, action);
+            long requested = writer.write(connection);
             if (requested > 0) {
                 notifyOwners(connection);
             }
@@ -164,6 +175,92 @@ public final class PostgresParked implements Parked, ScheduledRetries {
                     .add(action.name());
             return MultiResults.of(statement).number();
         }
+    }
+
+    @Override
+    public long requestSelected(Attachment attachment, List<Selected> selected, Wish action) {
+        return submit(connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/request-selected"))) {
+                Parameters.of(statement)
+                        .add(selected.stream().mapToLong(Selected::entityNo).toArray())
+                        .add(selected.stream()
+                                .mapToLong(one -> EventRowMapper.micros(one.parkedAt()))
+                                .toArray())
+                        .add(selected.stream().mapToLong(Selected::upTo).toArray())
+                        .add(attachment.no())
+                        .add(action.name());
+                return MultiResults.of(statement).number();
+            }
+        });
+    }
+
+    @Override
+    public List<Selected> select(
+            Attachment attachment,
+            @Nullable String causeKey,
+            @Nullable EntityRef entity,
+            Instant parkedUntil,
+            Instant publishedUntil) {
+        return connectionRunner.autocommit("selecting parked entities", connection -> {
+            String sql = statements.chain("jdbc/plan-by-index", "cursor/select-parked");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(entity == null ? null : entity.tenant())
+                        .add(entity == null ? null : entity.type())
+                        .add(entity == null ? null : entity.id())
+                        .add(attachment.no())
+                        .add(entity == null)
+                        .add(causeKey)
+                        .add(timestamp(parkedUntil))
+                        .add(timestamp(publishedUntil));
+                return MultiResults.of(statement)
+                        .skip(1)
+                        .all(row -> new Selected(
+                                row.getLong(1),
+                                EventRowMapper.instant(row.getLong(2)),
+                                row.getLong(3),
+                                row.getLong(4),
+                                EventRowMapper.instant(row.getLong(5))));
+            }
+        });
+    }
+
+    /** Formats an upper bound, within the years that PostgreSQL parses in ISO format. */
+    public static String timestamp(Instant bound) {
+        return (bound.isAfter(UNBOUNDED) ? UNBOUNDED : bound.isBefore(Instant.EPOCH) ? Instant.EPOCH : bound)
+                .toString();
+    }
+
+    @Override
+    public Instant now() {
+        return connectionRunner.autocommit("reading the clock", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/read-clock"))) {
+                return EventRowMapper.instant(MultiResults.of(statement).number());
+            }
+        });
+    }
+
+    @Override
+    public List<Map.Entry<Position, ParkedEntity>> search(
+            Attachment attachment, String tenant, String id, String cause, Position after, int limit) {
+        return connectionRunner.autocommit("searching parked entities", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/search-parked"))) {
+                Parameters.of(statement)
+                        .add(tenant)
+                        .add(id)
+                        .addCause(cause)
+                        .add(attachment.no())
+                        .add(after.parkedAt().toString())
+                        .add(after.entityNo())
+                        .add(limit);
+                return MultiResults.of(statement).all(PostgresParked::positioned);
+            }
+        });
+    }
+
+    private static Map.Entry<Position, ParkedEntity> positioned(ResultSet row) throws SQLException {
+        ParkedEntity entity = entity(row);
+        return Map.entry(new Position(entity.parkedAt(), row.getLong(11)), entity);
     }
 
     @Override
@@ -250,10 +347,7 @@ public final class PostgresParked implements Parked, ScheduledRetries {
                         .add(after.parkedAt().toString())
                         .add(after.entityNo())
                         .add(limit);
-                return MultiResults.of(statement).all(row -> {
-                    ParkedEntity entity = entity(row);
-                    return Map.entry(new Position(entity.parkedAt(), row.getLong(11)), entity);
-                });
+                return MultiResults.of(statement).all(PostgresParked::positioned);
             }
         });
     }

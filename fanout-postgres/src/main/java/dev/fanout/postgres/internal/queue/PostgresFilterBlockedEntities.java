@@ -12,15 +12,18 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Blocks;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.internal.BoundedUnparking;
+import dev.fanout.spi.internal.ParkedSelections;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
 /** Reads and unparks entities that are blocked for a queue instance. Owners write them through {@link EnqueueStatementCollector}. */
-record PostgresFilterBlockedEntities(StoreContext storeContext) implements Blocks {
+record PostgresFilterBlockedEntities(StoreContext storeContext) implements Blocks, BoundedUnparking {
 
     @Override
     public List<Block> of(String queue, int partition) {
@@ -65,16 +68,23 @@ record PostgresFilterBlockedEntities(StoreContext storeContext) implements Block
 
     @Override
     public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish action) {
+        long discards = action == Wish.DISCARD ? Long.MAX_VALUE : 0;
+        return unparkUntil(queue, tenant, id, entity, ParkedSelections.UNBOUNDED, discards);
+    }
+
+    @Override
+    public long unparkUntil(
+            String queue, String tenant, String id, Optional<EntityRef> entity, Instant until, long discards) {
         return storeContext.connectionRunner().<Long, RuntimeException>transaction("unparking entities", connection -> {
             try (PreparedStatement statement = prepare(connection, "jdbc/begin-open", "queue/lock-instance")) {
                 Parameters.of(statement).add(queue).add(tenant).add(id);
                 List<Long> locked = MultiResults.of(statement).skip(1).all(row -> row.getLong(1));
-                return locked.isEmpty() ? 0 : unpark(connection, locked.get(0), entity, action);
+                return locked.isEmpty() ? 0 : unpark(connection, locked.get(0), entity, until, discards);
             }
         });
     }
 
-    private long unpark(Connection connection, long instance, Optional<EntityRef> entity, Wish action)
+    private long unpark(Connection connection, long instance, Optional<EntityRef> entity, Instant until, long discards)
             throws SQLException {
         try (PreparedStatement statement = prepare(connection, "queue/unpark-blocks")) {
             Parameters.of(statement)
@@ -82,7 +92,8 @@ record PostgresFilterBlockedEntities(StoreContext storeContext) implements Block
                     .add(entity.map(EntityRef::tenant).orElse(null))
                     .add(entity.map(EntityRef::type).orElse(null))
                     .add(entity.map(EntityRef::id).orElse(null))
-                    .add(action == Wish.DISCARD);
+                    .add(discards)
+                    .add(PostgresParked.timestamp(until));
             return MultiResults.of(statement).number();
         }
     }

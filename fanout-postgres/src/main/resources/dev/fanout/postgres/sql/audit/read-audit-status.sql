@@ -5,6 +5,6 @@ select r.name, r.shadow, r.state, r.missing, r.different, r.excess, r.repaired, 
        (extract(epoch from r.age) * 1000000)::bigint as age,
        (extract(epoch from r.last_pass_started_at) * 1000000)::bigint as last_pass_started_at,
        (extract(epoch from r.last_pass_completed_at) * 1000000)::bigint as last_pass_completed_at,
-       r.limitations, r.last_pass, r.last_pass_checked, r.last_pass_skipped
+       r.limitations, r.repairable, r.last_pass, r.last_pass_checked, r.last_pass_skipped
   from ${schema}.audit_status r
  order by r.name collate "C"

@@ -9,6 +9,6 @@ select (extract(epoch from pg_catalog.clock_timestamp()) * 1000000)::bigint as n
        (extract(epoch from r.started_at) * 1000000)::bigint as started_at,
        (extract(epoch from r.last_pass_started_at) * 1000000)::bigint as last_pass_started_at,
        (extract(epoch from r.last_pass_completed_at) * 1000000)::bigint as last_pass_completed_at,
-       r.last_pass, r.last_pass_checked, r.last_pass_skipped
+       r.repairable, r.last_pass, r.last_pass_checked, r.last_pass_skipped
   from ${schema}.audit_run r
  where r.name = ?

@@ -2,7 +2,8 @@
 -- Parameters: the columns in the order below, then the name
 -- Writes: audit_run by primary key · Locks: that row, which keeps the audit from being removed until the commit
 update ${schema}.audit_run
-   set seen_at = pg_catalog.clock_timestamp(), shadow = ?, state = ?, max_age = ?::bigint * interval '1 microsecond',
+   set seen_at = pg_catalog.clock_timestamp(), shadow = ?, repairable = ?, state = ?,
+       max_age = ?::bigint * interval '1 microsecond',
        error = ?, repair_refusal = ?, limitations = ?, repaired = ?, pass = ?, epoch = ?,
        started_at = timestamptz 'epoch' + ?::bigint * interval '1 microsecond',
        phase = ?, position = ?, checked = ?, skipped = ?, repaired_in_pass = ?, unlisted = ?::bigint[], last_unlisted = ?::bigint[],

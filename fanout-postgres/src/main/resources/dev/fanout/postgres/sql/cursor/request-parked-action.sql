@@ -2,8 +2,6 @@
 -- Parameters: 1 tenant · 2 type · 3 id · 4 attachment · 5 whether it is for all · 6 cause key, or null for any · 7 the request
 -- Reads: entity by its unique key, parked_event by one backward probe of the primary key per entity · Writes: parked_entity, rebuild
 -- Locks: those rows, in the order of their entities as in park-entities.sql: no deadlock with an owner that parks several
--- A discard in a new generation also marks its rebuild if the serving generation has applied more of the entity. No count shows that
--- later, because events from the history are not counted.
 -- Returns how many entities it concerns.
 with matching as materialized (
     select b.attachment, b.entity_no
@@ -22,15 +20,6 @@ with matching as materialized (
      where b.attachment = m.attachment and b.entity_no = m.entity_no
     returning b.attachment, b.entity_no, b.wish
 ), incomplete as (
-    update ${schema}.rebuild r
-       set discarded = true
-      from ${schema}.attachment a
-     where a.child = r.child and r.form = 'BESIDE' and r.state = 'FILLING'
-       and exists (select from requested b
-                    where b.attachment = r.attachment and b.wish = 'DISCARD'
-                      and coalesce((select g.version from ${schema}.gate g where g.attachment = a.no and g.entity_no = b.entity_no
-                                     order by g.version desc limit 1), 0)
-                          > coalesce((select g.version from ${schema}.gate g where g.attachment = r.attachment and g.entity_no = b.entity_no
-                                       order by g.version desc limit 1), 0))
+    ${include:mark-incomplete-rebuild}
 )
 select count(*) from requested

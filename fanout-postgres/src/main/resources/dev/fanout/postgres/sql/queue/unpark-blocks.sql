@@ -1,21 +1,28 @@
 -- Returns an instance's parked entities to their partition owners, keeping or discarding their undecided events.
--- Parameters: 1 instance · 2 tenant · 3 type · 4 id of the entity (null: all) · 5 whether the events are discarded
+-- Parameters: 1 instance · 2 tenant · 3 type · 4 id of the entity (null: all) · 5 how many of its oldest events are discarded
+--   · 6 the time up to which it was last tried
 -- Returns the number of entities.
 -- Reads: entity by primary key · Writes: queue_block, queue_undecided, queue_instance · Locks: those rows
 -- MUST follow lock-instance.sql in the same transaction: the change number that owners poll for is allocated under the queue
 -- lock.
 with request as materialized (
-    select ?::bigint as instance, ?::text as tenant, ?::text as type, ?::text as id, ?::boolean as discard
+    select ?::bigint as instance, ?::text as tenant, ?::text as type, ?::text as id, ?::bigint as discards, ?::timestamptz as until
 ), unparked as (
     update ${schema}.queue_block b
        set parked = false
       from request a
-     where b.instance = a.instance and b.parked
+     where b.instance = a.instance and b.parked and b.tried_at <= a.until
        and (a.id is null or (a.tenant, a.type, a.id) = (select t.tenant, t.type, t.id from ${schema}.entity t where t.no = b.entity_no))
-    returning b.instance, b.entity_no, a.discard
+    returning b.instance, b.entity_no, a.discards
+), bounds as materialized (
+    select b.instance, b.entity_no,
+           (select max(o.version) from (select k.version from ${schema}.queue_undecided k
+                                         where k.instance = b.instance and k.entity_no = b.entity_no
+                                         order by k.version limit b.discards) o) as up_to
+      from unparked b
 ), deleted_events as (
-    delete from ${schema}.queue_undecided u using unparked b
-     where b.discard and u.instance = b.instance and u.entity_no = b.entity_no
+    delete from ${schema}.queue_undecided u using bounds b
+     where u.instance = b.instance and u.entity_no = b.entity_no and u.version <= b.up_to
     returning u.version
 ), changed as (
     update ${schema}.queue_instance i

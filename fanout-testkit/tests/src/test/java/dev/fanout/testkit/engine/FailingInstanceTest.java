@@ -97,6 +97,19 @@ class FailingInstanceTest extends QueueScene {
     }
 
     @Test
+    void a_reviewed_discard_delivers_the_events_that_were_parked_after_the_review() {
+        park();
+        var reviewed = queue.parked("a").list(1).get(0);
+        change("bad");
+
+        assertThat(queue.parked("a").discardReviewed(reviewed)).isTrue();
+        time.pass(Duration.ofSeconds(1));
+
+        assertThat(line("a")).containsExactly("good/1", "bad/3");
+        assertThat(instance("a").discarded()).isEqualTo(2);
+    }
+
+    @Test
     void a_requeue_keeps_the_depth_limit() {
         park();
         queue.register(InstanceSpec.of("a").filter(ASKS).depthLimit(2));

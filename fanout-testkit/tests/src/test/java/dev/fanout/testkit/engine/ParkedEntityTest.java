@@ -24,6 +24,28 @@ import org.junit.jupiter.api.Test;
 class ParkedEntityTest extends FailingScene {
 
     @Test
+    void a_reviewed_discard_covers_nothing_that_is_parked_later() {
+        start(this::plain);
+        park("e3");
+        var review = fanout.children().reviewParked("search", null, null);
+        time.pass(Duration.ofSeconds(1));
+        append("e3");
+        time.pass(Duration.ofSeconds(1));
+        assertThat(fanout.children().searchParked("search", "", "E3", "", "", 9).entities())
+                .extracting(ParkedEntity::waiting)
+                .containsExactly(2L);
+        broken.clear();
+
+        assertThat(fanout.children().discardReviewed("search", null, null, review.token()))
+                .hasValue(1);
+        time.pass(Duration.ofSeconds(2));
+
+        assertThat(parked()).isEmpty();
+        assertThat(versionsOf("e3")).endsWith(2L);
+        assertThat(fanout.status().children().get(0).discarded()).isOne();
+    }
+
+    @Test
     void later_events_of_a_parked_entity_queue_up_behind_it_and_come_in_order_when_it_is_requeued() {
         start(this::plain);
         park("e3");

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.EntityRef;
+import dev.fanout.spi.Blocks;
+import java.time.Instant;
+import java.util.Optional;
+
+/** Unparks only what an operator has seen of a queue instance. A store's {@link Blocks} implement it. */
+public interface BoundedUnparking {
+
+    /**
+     * Unparks, like {@link Blocks#unpark}, the entities that were last tried up to a time, and returns their number.
+     *
+     * @param discards how many of each entity's oldest events to discard
+     */
+    long unparkUntil(String queue, String tenant, String id, Optional<EntityRef> entity, Instant until, long discards);
+}
